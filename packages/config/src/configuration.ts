@@ -179,6 +179,8 @@ export interface LoadInput extends Source {
   readonly capabilities?: ReadonlyMap<string, TransportCapabilities>;
   /** Set if the file is only checked, not used for a start: problems that a start would tolerate are then errors. */
   readonly strict?: boolean;
+  /** Whether Proxmox VE manages the file, and so has to parse it too. */
+  readonly isOfProxmox?: boolean;
 }
 
 export interface Loaded {

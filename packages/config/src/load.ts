@@ -11,12 +11,14 @@ import { checkHostNames, ipVersionOf } from './host-names.js';
 import { interpret, type Interpreted } from './interpret.js';
 import { joinNodelists } from './joined-nodelist.js';
 import { sharedKey } from './key.js';
+import { withoutLabels } from './labels.js';
 import { checkOwnAddress, findLocalNode } from './local-node.js';
 import { loggingSettings } from './logging.js';
 import { checkMisplaced, intendedSection } from './misspelt-section.js';
 import { readNodes, reportWithoutAddress, type ListedNode } from './nodes.js';
 import { niceValue } from './priority.js';
 import { Problems } from './problems.js';
+import { checkForProxmox } from './proxmox.js';
 import { checkRemoval } from './removal.js';
 import { coreSchemas } from './schema-sections.js';
 import { totemSchemaFor } from './schema-totem.js';
@@ -39,7 +41,9 @@ const NOZZLE = 'nozzle';
  * reported, in the order of their lines, not only the first.
  */
 export function loadConfiguration(input: LoadInput): Loaded {
-  const { root, problems } = parse(input);
+  const { root: written, problems } = parse(input);
+  if (input.isOfProxmox && !problems.failed) checkForProxmox(written, input, problems);
+  const root = problems.failed ? written : withoutLabels(written, input.pluginSchemas);
   joinNodelists(root, problems);
   const grants = (input.uidgidFiles ?? []).map((source) => {
     const parsed = parseCorosyncConf(source);

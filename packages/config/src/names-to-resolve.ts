@@ -5,6 +5,7 @@ import { parseCorosyncConf, sectionsOf, valueOf, type Section } from './corosync
 import { accountNumber } from './database-keys.js';
 import { ipVersionOf } from './host-names.js';
 import { interpret } from './interpret.js';
+import { withoutLabels } from './labels.js';
 import { localEntry } from './local-node.js';
 import { Problems } from './problems.js';
 
@@ -46,7 +47,7 @@ export function namesToResolve({
     suffices: (host: Host) =>
       (isKnown || localEntry(entries, host) !== undefined) &&
       sourcesOfIds.every((name) => host.resolved?.has(name)),
-    users: [...new Set([...accounts('uid'), ...usersOf(own, pluginSchemas)])],
+    users: [...new Set([...accounts('uid'), ...usersOf(withoutLabels(own, pluginSchemas), pluginSchemas)])],
     groups: accounts('gid'),
   };
 }

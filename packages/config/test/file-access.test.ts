@@ -223,6 +223,37 @@ describe('Among the files of a configuration', () => {
       assert.deepEqual(textOf(Buffer.from('ü', 'latin1')), { text: 'ü', isLegacy: true });
     });
 
+    it('keeps its settings in UTF-8 if only a comment is in Latin-1', () => {
+      const parts = [
+        Buffer.from('\ufeff'),
+        Buffer.from('# für\r\n\t# süß\n', 'latin1'),
+        Buffer.from('# ö\na: ü'),
+      ];
+      assert.deepEqual(textOf(Buffer.concat(parts)), { text: '# für\r\n\t# süß\n# ö\na: ü' });
+      assert.deepEqual(textOf(Buffer.from('# ü\na: #ü', 'latin1')), { text: '# ü\na: #ü', isLegacy: true });
+    });
+
+    it('may name an environment file with a comment in Latin-1', async () => {
+      const variables = { type: 'array', 'x-syntax': 'variable', items: { type: 'string' } };
+      const schema = { type: 'object', properties: { environment: variables } };
+      write('a.env', Buffer.from('# Schlüssel\nA=1\n', 'latin1'));
+      write('corosync.conf', `${TEXT}pg {\nenvironment_file: a.env\n}\n`);
+      const { configuration } = await read({ plan: { found: [{ ...PLAN.found[0], schema }] } });
+      assert.deepEqual(configuration?.section('pg'), { environment: ['A=1'] });
+    });
+
+    it('is checked for the parser of Proxmox VE only where that manages it', async () => {
+      const warningsIn = async (name: string): Promise<number> => {
+        fs.mkdirSync(join(folder, name), { recursive: true });
+        const config = write(`${name}/corosync.conf`, `${TEXT}pg {\npassword: a b\n}\n`);
+        const { problems } = await readConfiguration({ config, project: folder, node: '2' }, PLAN as never);
+        return problems.filter(({ message }) => message.startsWith('Proxmox VE')).length;
+      };
+      const counts: number[] = [];
+      for (const name of ['corosync', 'pve', 'corosync', 'coterie']) counts.push(await warningsIn(name));
+      assert.deepEqual(counts, [0, 1, 1, 0]);
+    });
+
     it('gives way to a text that is checked in its place', async () => {
       write('corosync.conf', Buffer.from('ü', 'latin1'));
       assert.deepEqual(await codesOf({ options: { text: TEXT } }), []);

@@ -49,6 +49,9 @@ describe('The section of a program', () => {
   for (const [line, expected] of Object.entries(mistakes))
     it(`gets the cause for ${line}`, () => assertProblem(read(line), expected));
 
+  it('is refused with the line of a file whose whole text is a value, and is not UTF-8', () =>
+    assertProblem(read('health_command_file: /check', 'hunter2\n# \ufffd'), /^error: .*UTF-8 in line 2/));
+
   it('gets no warning for what works', () => {
     for (const line of [
       'health_command: "/my app/check" "a b" # ok',
@@ -88,6 +91,10 @@ describe('The section of a program', () => {
           '\r\n',
         ),
         ['A=x#y$z', 'B= c #d ', 'C=\\$', 'D={"e":"f"}', 'E=', 'F=#fff'],
+      ],
+      'comments that are not UTF-8': [
+        '# Schl\ufffdssel\nA=1\n ; f\ufffdr\nB="x\ny" # \ufffd',
+        ['A=1', 'B=x\ny'],
       ],
       'line ends of CR alone': ['A=1\rB=hunter2\r', ['A=1', 'B=hunter2']],
       'quoted values of several lines': [
@@ -145,6 +152,17 @@ describe('The section of a program', () => {
         `KEY=${BASE64}\n${BASE64}\nhunter2=`,
       ])
         assertProblem(read(LINE, text), /^error: line 2 .*Put quotes around/);
+    });
+
+    it('refuses a name or a value that is not UTF-8, and names only the line', () => {
+      for (const text of [
+        'A=1\n# \ufffd\nB=hunter2\ufffd',
+        'A=1\n\nB\ufffd=hunter2',
+        'A=1\nB="hunter2\n# \ufffd\n"',
+        'A=1\nDEBUG\nB=hunter2 # \ufffd',
+        'A=1\n\nB=hunter2\0',
+      ])
+        assertProblem(read(LINE, text), /^error: line 3 of .*not text in UTF-8/);
     });
 
     it('names at most ten lines in a warning', () => {

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import {
   Clients,
   Clock,
@@ -8,6 +9,7 @@ import {
   CsError,
   Database,
   Delivery,
+  LocalSocket,
   Locks,
   Logger,
   Nodelist,
@@ -34,6 +36,7 @@ import { NAME_ROOM, OUTPUT_ROOM, REASON_ROOM, SERVICE, SamRequest, clip } from '
 import { faultsIn, sameProcess, type SamSection } from './daemon/configured.js';
 import { DaemonPrograms } from './daemon/daemon-programs.js';
 import { ProgramProblems } from './daemon/program-problems.js';
+import { SYSTEM_PATH, searchPath } from './daemon/search-path.js';
 import { SpawnQueue } from './daemon/spawn-queue.js';
 import { Survivors } from './daemon/survivors.js';
 import { Ledger, MAX_LISTED } from './ledger.js';
@@ -78,6 +81,7 @@ export class SamEngine implements Engine {
     @inject(Locks, { optional: true }) locks?: Locks,
     @inject(Votes, { optional: true }) votes?: Votes,
     @inject(ConfigurationFile, { optional: true }) private readonly file?: ConfigurationFile,
+    @inject(LocalSocket, { optional: true }) socket?: LocalSocket,
   ) {
     this.ledger = new Ledger(database, clock, timers);
     const hasProvider = database.get('quorum.provider') !== undefined;
@@ -88,7 +92,22 @@ export class SamEngine implements Engine {
     });
     const { ledger, singletons, quorum } = this;
     const spawns = new SpawnQueue(timers, clock);
-    const ports = { cluster, processes, timers, clock, log, refusals, ledger, singletons, quorum, spawns };
+    // A daemon without programs, or one that only checks its configuration, leaves the run folder alone.
+    let known: string | undefined;
+    const path = (): string => (known ??= socket ? searchPath(dirname(socket.path), log) : SYSTEM_PATH);
+    const ports = {
+      cluster,
+      processes,
+      timers,
+      clock,
+      log,
+      refusals,
+      ledger,
+      singletons,
+      quorum,
+      spawns,
+      path,
+    };
     this.programs = new DaemonPrograms(ports, new Survivors(storage, log));
     this.problems = new ProgramProblems(this.programs, ports, database, nodelist);
     this.registrations = new Registrations(clients, this.ledger, clock, log);

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { readFileSync, readdirSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { CoterieError } from '@coterie/contract';
 import { decodeText } from '@coterie/contract/host';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
@@ -19,6 +19,9 @@ const NO_PLUGIN = new Set([
   'COTERIE_E_CONFIG_SECTION',
   'COTERIE_W_CONFIG_UNOWNED',
 ]);
+
+/** A comment in a file that was decoded as Latin-1, perhaps behind the byte order mark of UTF-8. */
+const COMMENT = /#(?<=^(?:\xef\xbb\xbf)?[ \t]*#).*/gm;
 
 /** The places of the configuration and of the plugins. */
 export interface Place {
@@ -61,6 +64,7 @@ export async function readConfiguration(
     ...sources,
     strict,
     withholds,
+    isOfProxmox: isOfProxmox(resolve(place.config, '..')),
     // Only the daemon states a purpose.
     sources: settingSources(dirname(place.config), options.purpose !== undefined),
     host: await readHost(namesToResolve(sources), options),
@@ -71,9 +75,23 @@ export async function readConfiguration(
   return { ...loaded, problems: loaded.problems.filter(({ code }) => !NO_PLUGIN.has(code)) };
 }
 
-/** Returns the text of a configuration file. corosync accepts any bytes, so a file that is not UTF-8 counts as Latin-1. */
+/**
+ * Returns the text of a configuration file. corosync accepts any bytes, so a file that is not UTF-8 counts as Latin-1.
+ * The encoding of its comments does not decide about its settings.
+ */
 export function textOf(bytes: Buffer): Pick<SourceFile, 'text' | 'isLegacy'> {
-  return isUtf8(bytes) ? { text: decodeText(bytes) } : { text: bytes.toString('latin1'), isLegacy: true };
+  const text = bytes.toString('latin1');
+  const recoded = text.replaceAll(COMMENT, (comment) =>
+    isUtf8(Buffer.from(comment, 'latin1')) ? comment : Buffer.from(comment).toString('latin1'),
+  );
+  const utf8 = Buffer.from(recoded, 'latin1');
+  return isUtf8(utf8) ? { text: decodeText(utf8) } : { text, isLegacy: true };
+}
+
+/** Proxmox VE keeps corosync.conf in /etc/pve, and a copy in /etc/corosync. */
+function isOfProxmox(folder: string): boolean {
+  const name = basename(folder);
+  return name === 'pve' || (name === 'corosync' && existsSync(join(folder, '../pve/corosync.conf')));
 }
 
 function readSource(file: string): SourceFile {

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/contract/host';
+import { decodeText } from '@coterie/contract/host';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { SettingSources, SettingText } from '../configuration.js';
 
@@ -32,7 +32,6 @@ function readText(folder: string, path: string): SettingText {
     if (!status.isFile()) return { fault: 'is not a regular file' };
     if (status.size > MAX_FILE_BYTES) return { fault: `has more than ${MAX_FILE_BYTES} bytes` };
     const text = decodeText(readFileSync(file));
-    if (isMisdecoded(text)) return { fault: NOT_TEXT };
     return text.replace(/\r?\n$/, '') || { fault: 'is empty', isEmpty: true };
   } catch (error) {
     return { fault: `cannot be read (${(error as NodeJS.ErrnoException).code})` };

@@ -1,3 +1,5 @@
+import { isMisdecoded } from '@coterie/contract/host';
+
 const BLANK = /^\s*([#;]|$)/;
 const ASSIGNMENT = /^\s*(?:export\s+)?([A-Za-z_]\w*)\s*=(.*)$/s;
 const NAME = /^[A-Za-z_]\w*=/;
@@ -12,7 +14,15 @@ const CLOSING: Readonly<Record<string, RegExp | undefined>> = {
 };
 
 /** Why a line may not mean what its author thinks. With the last three, systemd and dotenv read it differently. */
-export type Doubt = 'skipped' | 'unquoted' | 'padding' | 'unclosed' | 'comment' | 'quotes' | 'backslash';
+export type Doubt =
+  | 'encoding'
+  | 'skipped'
+  | 'unquoted'
+  | 'padding'
+  | 'unclosed'
+  | 'comment'
+  | 'quotes'
+  | 'backslash';
 
 export interface Environment {
   /** Each as `NAME=value`. */
@@ -27,19 +37,25 @@ export function parseEnvironment(text: string): Environment {
   const variables: string[] = [];
   const doubts = new Map<Doubt, number[]>();
   for (let at = 0; at < lines.length; at++) {
-    const number = at + 1;
+    let number = at + 1;
     if (BLANK.test(lines[at]!)) continue;
     const [, name, rest] = ASSIGNMENT.exec(lines[at]!) ?? [];
-    let doubt: Doubt | undefined = 'skipped';
+    let doubt: Doubt | undefined = isMisdecoded(lines[at]!) ? 'encoding' : 'skipped';
     if (rest !== undefined) {
       const read = valueAt(lines, at, rest.trimStart());
       variables.push(`${name}=${read.value}`);
       at = read.last;
       doubt = read.doubt ?? (/^\s+#/.test(rest) ? 'comment' : undefined);
       if (PADDING.test(lines[number - 1]!)) doubt = 'padding';
+      if (isMisdecoded(read.value)) {
+        doubt = 'encoding';
+        while (!isMisdecoded(lines[number - 1]!)) number++;
+      }
     }
     if (doubt !== undefined) (doubts.get(doubt) ?? doubts.set(doubt, []).get(doubt)!).push(number);
   }
+  if (doubts.has('encoding'))
+    return { variables: [], doubts: new Map([['encoding', doubts.get('encoding')!]]) };
   // If a file's only value continues without quotes, as a certificate may, its first line alone would be a wrong value.
   const isOnlyValue = /^\w+=(?!["'])/.test(text) && variables.slice(1).every((each) => /^\w+==?$/.test(each));
   const continued = doubts.get('skipped')?.find((number) => !MALFORMED.test(lines[number - 1]!));

@@ -1,5 +1,5 @@
-import { Redactor } from '@coterie/contract/host';
-import type { LoadInput, SectionSchema } from '../configuration.js';
+import { isMisdecoded, NOT_TEXT, Redactor } from '@coterie/contract/host';
+import type { LoadInput, SectionSchema, SettingText } from '../configuration.js';
 import type { Entry, Section } from '../corosync-conf.js';
 import { closestName } from '../did-you-mean.js';
 import type { Problems } from '../problems.js';
@@ -13,6 +13,7 @@ const SECRET_VARIABLE = /^[^=]*(PASS|PWD|SECRET|TOKEN|KEY|CRED)[^=]*=.|:\/\/[^/@
 const MAX_LINES = 10;
 /** The warning for each doubt. None shows a name or a value, because any line may be a part of a secret. */
 const DOUBTS: Readonly<Record<Doubt, string>> = {
+  encoding: `that ${NOT_TEXT}. Save the file as UTF-8`,
   skipped:
     'skipped, because that is not NAME=value with a name of letters, digits and _. Put quotes around a value of several lines',
   unquoted: 'that is not NAME=value. Put quotes around a value of several lines',
@@ -123,7 +124,11 @@ function variablesIn(text: string, { value: file, line }: Entry, problems: Probl
     const more = numbers.length > MAX_LINES ? ' and more' : '';
     const place = `line${numbers.length > 1 ? 's' : ''} ${numbers.slice(0, MAX_LINES).join(', ')}${more} of ${shown(file)}`;
     if (variables.length === 0)
-      problems.error('COTERIE_E_CONFIG_SOURCE', line, `${place}: ${DOUBTS.unquoted}.`);
+      problems.error(
+        'COTERIE_E_CONFIG_SOURCE',
+        line,
+        `${place}: ${DOUBTS[doubt === 'encoding' ? doubt : 'unquoted']}.`,
+      );
     else problems.warning('COTERIE_W_CONFIG_SUSPICIOUS', line, `${place}: ${DOUBTS[doubt]}.`);
   }
   return variables;
@@ -134,18 +139,25 @@ function read(
   name: string,
   { sources }: LoadInput,
   problems: Problems,
-  mayBeEmpty: boolean,
+  isEnvironmentFile: boolean,
 ): string | undefined {
   // Users sometimes paste the secret itself in place of its path or variable, so messages must not quote it.
   const place = /^(\.{0,2}\/|[A-Z][A-Z0-9_]*$)/.test(value) ? ` ${shown(value)}` : '';
   const isFile = key.endsWith('_file');
   const what = `${name} comes from the ${isFile ? 'file' : 'environment variable'}${place}`;
-  const found = isFile ? sources?.file(value) : sources?.variable(value);
+  const text = isFile ? sources?.file(value) : sources?.variable(value);
+  // Any other file is one value, whereas the comments of an environment file may have any encoding.
+  const found = isFile && !isEnvironmentFile ? checkEncoding(text) : text;
   if (typeof found === 'string') return found;
-  if (mayBeEmpty && found?.isEmpty) return '';
+  if (isEnvironmentFile && found?.isEmpty) return '';
   const fault = found?.fault ?? 'cannot be read here';
   if (isFile || sources?.isOfNode)
     problems.error('COTERIE_E_CONFIG_SOURCE', line, `${what}, which ${fault}.`);
   else problems.warning('COTERIE_W_CONFIG_SOURCE', line, `${what}, which ${fault} for this command.`);
   return undefined;
+}
+
+function checkEncoding(text: SettingText | undefined): SettingText | undefined {
+  const at = typeof text === 'string' ? text.split('\n').findIndex(isMisdecoded) : -1;
+  return at < 0 ? text : { fault: `${NOT_TEXT} in line ${at + 1}` };
 }

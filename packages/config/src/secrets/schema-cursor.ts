@@ -30,6 +30,15 @@ export class SchemaCursor {
     return this.schemas.some((schema) => schema['x-syntax'] === 'variable');
   }
 
+  get isCommand(): boolean {
+    return this.schemas.some((schema) => schema['x-syntax'] === 'command');
+  }
+
+  /** Whether the setting or section can be repeated. */
+  get isList(): boolean {
+    return this.schemas.some(({ type }) => type === 'array');
+  }
+
   child(key: string): SchemaCursor {
     const schemas = this.schemas.flatMap((schema) => propertySchemas(schema, key));
     return new SchemaCursor(this.root, schemas, this.isSecret);

@@ -2,6 +2,7 @@ import { attempt, CoterieError, type ConfigurationFault } from '@coterie/sdk';
 import '../errors.js';
 import { GRACE_MS } from '../singleton/timing.js';
 import { defaultTerms, type SupervisionTerms, type Terms } from '../supervision/terms.js';
+import { SYSTEM_PATH } from './search-path.js';
 import { StartOrder } from './start-order.js';
 
 /** One `process` subsection of the `sam` section. config.schema.json describes its settings. */
@@ -34,10 +35,8 @@ export interface SamSection {
   readonly process?: readonly ProcessSection[];
 }
 
-/** The search path for commands. A program's `environment` setting can override it. */
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-
-export function termsOf(section: ProcessSection): SupervisionTerms {
+/** @param path the search path for commands. A program's `environment` setting can override it. */
+export function termsOf(section: ProcessSection, path = SYSTEM_PATH): SupervisionTerms {
   const environment = (section.environment ?? []).map((setting): [string, string] => {
     const equals = setting.indexOf('=');
     return [setting.slice(0, equals), setting.slice(equals + 1)];
@@ -45,7 +44,7 @@ export function termsOf(section: ProcessSection): SupervisionTerms {
   return {
     command: ['/bin/sh', '-c', section.command],
     user: section.user,
-    environment: { PATH, ...Object.fromEntries(environment) },
+    environment: { PATH: path, ...Object.fromEntries(environment) },
     directory: section.directory,
     login: section.login ?? false,
     capturesOutput: section.output !== 'inherit',

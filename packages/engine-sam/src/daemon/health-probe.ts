@@ -34,7 +34,7 @@ export class HealthProbe {
 
   constructor(
     private readonly section: ProcessSection,
-    private readonly ports: Pick<Ports, 'processes' | 'timers' | 'spawns'>,
+    private readonly ports: Pick<Ports, 'processes' | 'timers' | 'spawns' | 'path'>,
     private readonly listener: HealthListener,
   ) {
     this.interval = ports.timers.timer(() => this.intervalOver());
@@ -68,7 +68,7 @@ export class HealthProbe {
       this.misses++;
       this.interval.start(this.section.health_interval);
     }
-    const { user, environment, directory, login } = termsOf(this.section);
+    const { user, environment, directory, login } = termsOf(this.section, this.ports.path());
     const keeper = { capturesOutput: true, lease: { duration: Infinity, signal: 'SIGKILL', grace: 0 } };
     const command = ['/bin/sh', '-c', this.section.health_command!] as const;
     const check: ProcessGroup | undefined = this.ports.processes.start(

@@ -24,6 +24,8 @@ export interface Ports {
   readonly quorum: QuorumLease;
   readonly spawns: SpawnQueue;
   readonly singletons: Singletons;
+  /** Returns the PATH of the programs. */
+  readonly path: () => string;
 }
 
 /** The interface through which one program observes and notifies the other programs. */
@@ -72,7 +74,7 @@ export class Program {
     this.retry = ports.timers.timer(() => {
       if (this.hasGivenUp) this.start();
     });
-    this.supervision = new Supervision(termsOf(section), {
+    this.supervision = new Supervision(termsOf(section, ports.path()), {
       ...ports,
       log: this.log,
       awaitsProgram: true,
@@ -139,7 +141,7 @@ export class Program {
     )
       this.resetHealth();
     if (before.retry_after !== section.retry_after) this.retry.stop();
-    this.supervision.update(termsOf(section));
+    this.supervision.update(termsOf(section, this.ports.path()));
     if (!this.stopped && !sameProcess(before, section) && !this.restart('its configuration has changed'))
       this.start();
     this.resume();
