@@ -2,7 +2,7 @@
 export { errorCode } from './command.js';
 export { runDirOf, type DaemonChoice } from './daemon.js';
 export { stamp } from './event-lines.js';
-export { outputWritten } from './output.js';
+export { outputFailed, outputWritten } from './output.js';
 export { claim, projectAt, runningCluster, workFolder, type RunningCluster } from './running-cluster.js';
 export { machineService, type Service, type ServiceHost } from './service.js';
 export { withCause } from './unreachable.js';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { paint } from '@coterie/cli-kit';
-import { errorCode, outputWritten, runningCluster } from '@coterie/cli-kit/internal';
+import { errorCode, outputFailed, outputWritten, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
 import { decodeText } from '@coterie/sdk/host';
-import { attempt, removalIn } from '@coterie/sdk/internal';
+import { attempt, describeFullDisk, removalIn } from '@coterie/sdk/internal';
 import { run, settings, type Errors } from '@oclif/core';
 import { discovery } from './discovery.js';
 import { configurationOf } from './doctor/configuration-file.js';
@@ -22,7 +22,8 @@ export async function main(given: string[]): Promise<void> {
     // A plugin may bring its own copy of oclif, so instanceof does not tell.
     const { code, oclif } = Object(error) as Partial<Errors.ExitError>;
     if (code === 'EEXIT') process.exitCode = oclif?.exit ?? 0;
-    else {
+    // If the command was interrupted because its output has failed, that is the only error to report.
+    else if (!outputFailed.aborted || (error as Error)?.name !== 'AbortError') {
       process.stderr.write(`${await describe(error)}\n`);
       process.exitCode ??= 1;
     }
@@ -34,7 +35,7 @@ export async function main(given: string[]): Promise<void> {
 async function describe(error: unknown): Promise<string> {
   if (!(error instanceof Error)) return String(error);
   const code = errorCode(error);
-  if (code === undefined) return error.stack ?? error.message;
+  if (code === undefined) return describeFullDisk(error) ?? error.stack ?? error.message;
   const hint = await hintFor(error);
   return `${paint.bad(code)}: ${error.message}${hint === undefined ? '' : `\n${hint}`}`;
 }

@@ -31,3 +31,4 @@ export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
 export { waitAtMost } from './time/wait-at-most.js';
+export { describeFullDisk, guardOutput } from './system/standard-output.js';

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { CoterieError } from '@coterie/sdk';
+import { describeFullDisk, guardOutput } from '@coterie/sdk/internal';
 import { askFor, type Wanted } from './ask.js';
 import { generate, describe } from './generate.js';
 import { KINDS } from './project.js';
@@ -19,6 +20,7 @@ Scaffolds a Coterie engine, transport, daemon or service.
 /** Runs the program create-coterie and returns its exit code. */
 export async function main(args: readonly string[]): Promise<number> {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', unlessUnread);
+  guardOutput();
   try {
     const { values, positionals } = parse(args);
     if (values.help) return print(USAGE);
@@ -26,8 +28,9 @@ export async function main(args: readonly string[]): Promise<number> {
     const generated = generate({ ...(await askFor(wanted)), dryRun: values['dry-run'] }, process.cwd());
     return print(describe(generated, values['dry-run']));
   } catch (error) {
-    if (!(error instanceof CoterieError)) throw error;
-    process.stderr.write(`${error.code}: ${error.message}\n`);
+    const text = error instanceof CoterieError ? `${error.code}: ${error.message}` : describeFullDisk(error);
+    if (text === undefined) throw error;
+    process.stderr.write(`${text}\n`);
     return 1;
   }
 }

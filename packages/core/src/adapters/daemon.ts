@@ -9,7 +9,7 @@ import {
 } from '@coterie/config';
 import { CoterieError, value, type Database, type ErrorCode } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
-import { defaultStateDir, LOOP } from '@coterie/contract/internal';
+import { defaultStateDir, guardOutput, LOOP } from '@coterie/contract/internal';
 import {
   closeOnExec,
   FileStorage,
@@ -319,6 +319,7 @@ class Daemon {
 }
 
 function print(text: string): ExitCode {
+  guardOutput();
   process.stdout.write(`${text}\n`);
   return ExitCode.LEFT;
 }

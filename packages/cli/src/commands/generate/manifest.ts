@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Command } from '@coterie/cli-kit';
@@ -95,6 +95,16 @@ function schemaIn(file: string): SectionSchema | undefined {
 /** Leaves a file alone that has this value, because `coterie dev --watch` would build again. */
 function update(file: string, value: unknown): void {
   const present = attempt((): unknown => JSON.parse(readFileSync(file, 'utf8')));
-  if (JSON.stringify(present) !== JSON.stringify(value))
-    writeFileSync(file, `${JSON.stringify(value, undefined, 2)}\n`);
+  if (JSON.stringify(present) === JSON.stringify(value)) return;
+  // On a full disk, writing in place would destroy the file.
+  const target = attempt(() => realpathSync(file)) ?? file;
+  const partial = `${target}.partial`;
+  try {
+    writeFileSync(partial, `${JSON.stringify(value, undefined, 2)}\n`, {
+      mode: attempt(() => statSync(target).mode),
+    });
+    renameSync(partial, target);
+  } finally {
+    rmSync(partial, { force: true });
+  }
 }
