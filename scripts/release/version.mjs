@@ -70,7 +70,8 @@ function update(json, folder) {
   }
   for (const list of ['dependencies', 'devDependencies', 'optionalDependencies', 'peerDependencies']) {
     for (const [name, range] of Object.entries(json[list] ?? {}))
-      if (range === old && isPublished(name)) json[list][name] = version;
+      if ([old, `^${old}`].includes(range) && isPublished(name))
+        json[list][name] = range.replace(old, version);
   }
 }
 

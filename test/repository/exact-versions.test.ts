@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
 import { files, text } from '@coterie/test-support/sources';
 
 /** The libraries whose internals the project uses, and where. Even a patch release of them may change those. */
@@ -21,4 +22,16 @@ describe('The manifests and the lock file', () => {
       const ranges = manifests.flatMap((each) => LISTS.flatMap((list) => each[list]?.[library] ?? []));
       assert.deepEqual([...new Set(ranges)], [packages[`node_modules/${library}`]?.version]);
     });
+
+  it('accept no earlier release of our own packages, which would be refused at run time', () => {
+    const { version } = JSON.parse(text('package.json')) as Manifest;
+    const { packages } = JSON.parse(text('package-lock.json')) as { packages: Record<string, Manifest> };
+    const outdated = files(/^packages\/[^/]+\/package\.json$/).flatMap((path) =>
+      [JSON.parse(text(path)) as Manifest, packages[dirname(path)]!]
+        .flatMap((manifest) => LISTS.flatMap((list) => Object.entries(manifest[list] ?? {})))
+        .filter(([name, range]) => name.startsWith('@coterie/') && range.replace(/^\^/, '') !== version)
+        .map(([name, range]) => `${path}: ${name} ${range}`),
+    );
+    assert.deepEqual(outdated, []);
+  });
 });
