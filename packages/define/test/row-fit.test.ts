@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { table, type EngineTable, type TableType } from '@coterie/sdk/define';
 import { type } from 'arktype';
 import { Type } from 'typebox';
@@ -113,6 +114,17 @@ describe('the defaults of a schema', () => {
   it('do not include a null that a JSON Schema would refuse', () => {
     const rows = table({ type: 'object', properties: { host: {}, note: { type: 'string', default: null } } });
     assert.deepEqual(read(rows), { host: 'h' });
+  });
+
+  it('leave no unhandled rejection if a refinement throws for a row that has only the default', async () => {
+    const Link = z.object({ url: z.string().optional(), tags: z.array(z.string()).default([]) });
+    const rejections: unknown[] = [];
+    const note = (reason: unknown): void => void rejections.push(reason);
+    process.on('unhandledRejection', note);
+    const row = read(table(Link.refine(({ url }) => new URL(url!))), { url: 'a:b' });
+    await setImmediate();
+    process.off('unhandledRejection', note);
+    assert.deepEqual([row, rejections], [{ url: 'a:b', tags: [] }, []]);
   });
 
   it('leave the clock and the random numbers as they were', () => {

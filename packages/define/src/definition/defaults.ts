@@ -102,7 +102,10 @@ function isAccepted(schema: Exclude<ArgumentSchema, true>, { path, part }: Found
   const value = structuredClone(part.default);
   if (!('~standard' in schema)) return attempt(() => (checkOf(part as ArgumentSchema)(value), true)) === true;
   const row = path.reduceRight((inner, step) => (step === EACH ? [inner] : { [step]: inner }), value);
-  const { issues = [] } = attempt(() => (schema['~standard'] as unknown as Validator).validate(row)) ?? {};
+  const result = attempt(() => (schema['~standard'] as unknown as Validator).validate(row));
+  // Zod returns a rejected promise if a refinement throws for this incomplete row, which would end the process.
+  Promise.resolve(result).catch(() => undefined);
+  const { issues = [] } = result ?? {};
   const keyOf = (step: unknown): unknown =>
     typeof step === 'object' ? (step as { key: unknown }).key : step;
   return !issues.some((issue) => path.every((step, at) => keyOf(issue.path?.[at]) === step));
