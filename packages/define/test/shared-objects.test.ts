@@ -169,6 +169,58 @@ describe('An object that a command passes to "set"', () => {
     assert.deepEqual([all(), tries], [{ queue: [], running: { tries: 1 } }, 1]);
   });
 
+  for (const getsFirst of [false, true])
+    it(`may contain a list of a row that is replaced ${getsFirst ? 'after' : 'before'} "get"`, () => {
+      run((rows) => rows.set('cart', { owner: 'Ada', lines: [{ count: 1 }] }));
+      run((rows) => {
+        const cart = rows.get('cart');
+        rows.set('order', { lines: cart.lines });
+        if (getsFirst) rows.get('order');
+        rows.set('cart', { ...cart, lines: [] });
+        rows.get('order').lines[0].price = 3;
+      });
+      const order = { lines: [{ count: 1, price: 3 }] };
+      assert.deepEqual(all(), { cart: { owner: 'Ada', lines: [] }, order });
+    });
+
+  it('may be the row with which it changes places', () => {
+    run((rows) => rows.set('a', { tags: ['a'] }).set('b', { tags: ['b'] }));
+    run((rows) => {
+      const [a, b] = [rows.get('a'), rows.get('b')];
+      rows.set('a', b).set('b', a).get('a').tags.push('x');
+    });
+    assert.deepEqual(all(), { a: { tags: ['b', 'x'] }, b: { tags: ['a'] } });
+  });
+
+  it("may contain a list of the row's earlier version, which another row keeps unchanged", () => {
+    run((rows) => rows.set('a', { version: 1, tags: [] }));
+    run((rows) => {
+      const old = rows.get('a');
+      rows.set('history', old).set('a', { ...old, version: 2 });
+      rows.get('a').tags.push('x');
+    });
+    assert.deepEqual(all(), { a: { version: 2, tags: ['x'] }, history: { version: 1, tags: [] } });
+  });
+
+  it("stays the row's one object if it is also stored under a second key, so that a change fails", () => {
+    run((rows) => rows.set('a', { count: 0 }));
+    const work = (rows: Any): void => {
+      const row = rows.get('a');
+      rows.set('history', row).set('a', row).get('a').count++;
+    };
+    assert.throws(() => run(work), /share an object .* pass a copy/);
+  });
+
+  it('may be a template without nested objects, which the command goes on to read', () => {
+    const template = { credit: 10 };
+    const used = run((rows) => {
+      rows.set('a', template).get('a').credit -= 3;
+      rows.set('b', { ...template });
+      return template.credit - rows.get('a').credit;
+    });
+    assert.deepEqual([all(), used], [{ a: { credit: 7 }, b: { credit: 10 } }, 3]);
+  });
+
   it('may contain new objects, whose variables show each change through "get"', () => {
     const seen = run((rows) => {
       const [tags, item] = [[] as string[], { count: 0 }];
@@ -208,15 +260,18 @@ describe('An object that a command passes to "set"', () => {
     });
   });
 
-  it('does not make a command run twice unless "get" returns new nested objects', () => {
-    run((rows) => rows.set('a', { count: 0, tags: [] }));
+  it('does not make a command run twice unless "get" returns a new object that is nested or changes', () => {
+    run((rows) => rows.set('a', { count: 0, tags: [] }).set('c', { count: 0, tags: [] }));
     const runs = runsOf((rows) => {
-      rows.set('flat', { count: 0 }).get('flat').count++;
+      rows.set('flat', { count: 1 }).get('flat');
       rows.set('unread', { tags: [] });
+      rows
+        .set('c', { ...rows.get('c'), count: 1 })
+        .get('c')
+        .tags.push('z');
       const row = rows.get('a');
       row.count++;
       rows.set('a', row).get('a').tags.push('x');
-      rows.set('a', row).set('a', { ...rows.get('a') });
       const moved = rows.get('a');
       rows.set('b', moved).delete('a');
       rows.get('b').tags.push('y');
@@ -224,7 +279,15 @@ describe('An object that a command passes to "set"', () => {
     });
     assert.deepEqual(
       [all(), runs],
-      [{ b: { count: 2, tags: ['x', 'y'] }, flat: { count: 1 }, unread: { tags: [] } }, 1],
+      [
+        {
+          b: { count: 2, tags: ['x', 'y'] },
+          c: { count: 1, tags: ['z'] },
+          flat: { count: 1 },
+          unread: { tags: [] },
+        },
+        1,
+      ],
     );
   });
 

@@ -34,6 +34,8 @@ export interface Given {
   readonly encoded: string;
   /** Counts the calls of `set` in the transaction. */
   readonly number: number;
+  /** The object that the row had before this call, if the handler may hold it. */
+  readonly previous: unknown;
 }
 
 /** An object that a row has, or that it had until the call of `set` with the number `until`. */

@@ -33,17 +33,26 @@ export class Ownership {
   noted = 0;
   private readonly lastGiven = new Map<object, Given>();
   private readonly shared = new Set<object>();
+  /** The content with which `get` has returned each borrowed object. */
+  private readonly returned = new Map<object, Content>();
+  /** The last call of `set` that has given an object of one row to another row. */
+  private readonly lent = new Map<object, Given>();
+  /** The calls of `set` that have replaced the object of each row. */
+  private readonly replacements = new Map<HeldRow, Given[]>();
 
   /** @param templates undefined in the first run */
   constructor(private readonly templates: Templates | undefined) {}
 
   note(given: Given): void {
+    const { row, parts, previous } = given;
+    if (previous !== undefined && this.replacements.get(row)?.push(given) === undefined)
+      this.replacements.set(row, [given]);
     if (!isCurrent(given)) return;
-    const { row, parts } = given;
     for (const part of parts) {
       const last = this.lastGiven.get(part);
-      if (this.otherOwner(part, row) !== undefined || (last && last.row !== row && isCurrent(last)))
-        this.shared.add(part);
+      const isLent = this.otherOwner(part, row) !== undefined;
+      if (isLent) this.lent.set(part, given);
+      if (isLent || (last && last.row !== row && isCurrent(last))) this.shared.add(part);
       this.lastGiven.set(part, given);
     }
   }
@@ -63,9 +72,10 @@ export class Ownership {
         if (this.shared.has(part)) this.stillShared.add(given);
         const separated = content.map(visit);
         if (!isSameContent(content, separated)) fill(part, separated);
+        if (this.borrowed.has(part)) this.returned.set(part, separated);
         result = part;
       } else {
-        this.originals.push({ part, content, row, place, source: this.otherOwner(part, row)?.value });
+        this.originals.push({ part, content, row, place, source: this.sourceOf(part, given) });
         result = copyWith(part, content.map(visit));
       }
       results.set(part, result);
@@ -87,9 +97,10 @@ export class Ownership {
         Object.isFrozen(original.part) ||
         (isShared(original) && !this.borrowed.has(original.part) && !hasChanged(original)),
     );
+    // If a changed object is a template, the command may have read the change there too.
     const isRight =
       right.length === this.originals.length &&
-      ![...this.borrowed.keys()].some((part) => this.shared.has(part));
+      ![...this.returned].some(([part, content]) => this.shared.has(part) || hasChanged({ part, content }));
     return isRight ? undefined : new Set(right.map(({ place }) => place));
   }
 
@@ -118,8 +129,18 @@ export class Ownership {
     const { templates } = this;
     if (Object.isFrozen(part)) return false;
     if (templates !== undefined) return !templates.objects.has(part) && !templates.places.has(place);
-    if (this.owners.has(part)) return this.otherOwner(part, row) === undefined;
-    return part === row.value && !this.shared.has(part);
+    if (!this.owners.has(part)) return part === row.value && !this.shared.has(part);
+    if (this.otherOwner(part, row) !== undefined) return false;
+    const loan = this.lent.get(part);
+    return part === row.value || loan === undefined || loan.row === row || !isCurrent(loan);
+  }
+
+  /** Returns the object that the part's owner had at the call of `set`, unless the part belongs to the same row. */
+  private sourceOf(part: object, { row, number }: Given): unknown {
+    const owner = this.otherOwner(part, row);
+    const replacements = (owner && this.replacements.get(owner)) ?? [];
+    const next = replacements[replacements.findLastIndex((each) => each.number < number) + 1];
+    return next === undefined ? owner?.value : next.previous;
   }
 
   private otherOwner(part: object, row: HeldRow): HeldRow | undefined {
@@ -128,6 +149,6 @@ export class Ownership {
   }
 }
 
-function hasChanged({ part, content }: Original): boolean {
+function hasChanged({ part, content }: Pick<Original, 'part' | 'content'>): boolean {
   return !isSameContent(contentOf(part), content);
 }

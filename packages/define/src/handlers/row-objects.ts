@@ -4,11 +4,11 @@
  * object is older than the command, so a command first runs on two assumptions:
  *
  * - The object itself is new. The row borrows it, and its content is restored when the command ends.
- * - The objects within it belong to a template or to another row, unless they came from this row. `get` replaces them
- *   with copies.
+ * - The objects within it belong to a template or to another row, unless they came from this row and no other row has
+ *   them. `get` replaces them with copies.
  *
- * The run counts if the borrowed objects have each served one row, and the copied objects have each served several
- * rows and have not changed. Otherwise the command runs a second time. An object that both runs meet outlives the
+ * The run counts if the borrowed objects have each served one row, the copied objects have each served several rows,
+ * and none of them has changed. Otherwise the command runs a second time. An object that both runs meet outlives the
  * command, so it is a template. The second run copies such objects and those that the first run was right to copy, and
  * treats all others as a Map does.
  */
@@ -51,10 +51,10 @@ export class RowObjects {
     const number = this.givens.length;
     // In the second run, `get` may also have returned an object that was given to this row under another key.
     const isExposed = row.given === undefined || this.templates !== undefined;
-    if (isExposed && typeof old === 'object' && old !== value)
-      this.replaced.push({ table, key, value: old, until: number });
+    const previous = isExposed && typeof old === 'object' && old !== value ? old : undefined;
+    if (previous !== undefined) this.replaced.push({ table, key, value: previous, until: number });
     row.value = value;
-    this.givens.push((row.given = { row, parts: partsOf(value), encoded: row.encoded, number }));
+    this.givens.push((row.given = { row, parts: partsOf(value), encoded: row.encoded, number, previous }));
   }
 
   /** Prepares a row for the first `get` after `set`. */
