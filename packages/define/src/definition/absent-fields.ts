@@ -15,12 +15,17 @@ const COMPOSING = [
 
 /** Returns the test for whether a schema admits no row with a field. It is false wherever that is uncertain. */
 export function absentFields(schema: ArgumentSchema): (name: string) => boolean {
+  // Converting a schema takes time, and most tables are never asked.
+  let known: object | false | undefined;
+  return (name) => (known ??= allFieldsOf(schema) ?? false) !== false && !Object.hasOwn(known, name);
+}
+
+function allFieldsOf(schema: ArgumentSchema): object | undefined {
   const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
     schema,
   ) as JsonSchema;
   const isOpen = additionalProperties || patternProperties || COMPOSING.some((key) => key in others);
-  const known = isOpen ? undefined : (properties ?? valibotEntries(schema));
-  return (name) => known !== undefined && !Object.hasOwn(known, name);
+  return isOpen ? undefined : (properties ?? valibotEntries(schema));
 }
 
 /** Valibot has no JSON Schema. */
