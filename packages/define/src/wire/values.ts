@@ -139,7 +139,9 @@ function visitParts(value: object, depth: number, walk: Walk): void {
   walk.isJson &&= prototype === Object.prototype;
   if (prototype === Date.prototype) return;
   if (prototype === Object.prototype || prototype === null) {
-    for (const key of Object.keys(value)) {
+    // V8 reads a field fastest within `for...in`, and drops this form of the test for an own field.
+    for (const key in value) {
+      if (!Object.prototype.hasOwnProperty.call(value, key)) continue;
       // A handler that copies such a key would change a prototype, and a state with it cannot be serialised.
       if (key === '__proto__') throw new TypeError('the key __proto__ is not plain data');
       walk.left -= key.length;
