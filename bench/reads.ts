@@ -97,6 +97,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
   'a range of 50 rows, µs': (reader) => reader.range && latency(() => reader.range!(anyName())),
   'the sum of all rows, µs': (reader) => reader.sum && latency(() => reader.sum!()),
+  'the sum of all rows with fields, µs': ({ sum, sumOfField = sum }) => sumOfField && latency(sumOfField),
   'transfers a second, 1 caller': (_, store, column) =>
     hasOwnWrites(column) ? store.writers(1).then(rate) : undefined,
   'transfers a second, 1 caller beside repeated sums': (reader, store, column) =>

@@ -44,7 +44,7 @@ export const plugin = defineEngine({
     },
     sum({ tickets }) {
       let sum = 0;
-      for (const { minutes } of tickets.values()) sum += minutes;
+      for (const { minutes } of tickets.values({ fields: ['minutes'] })) sum += minutes;
       return sum;
     },
     indexGet: ({ tickets }, references: string[]) =>

@@ -13,6 +13,7 @@ function sessionOf(client: EngineClient<typeof bank>): Session {
     read: (name) => client.account(name),
     range: (from) => client.page(from, RANGE_ROWS),
     sum: () => client.total(),
+    sumOfField: () => client.totalOfField(),
     transfer: (from, to) => client.transfer(from, to, 1),
   };
 }

@@ -4,6 +4,8 @@ export interface Session {
   /** The 50 accounts from this name on. */
   range?(from: string): Promise<unknown>;
   sum?(): Promise<unknown>;
+  /** The same sum, from a query that names the field which it needs. */
+  sumOfField?(): Promise<unknown>;
   /** Resolves when two of three nodes have it on their disks, or for Redis when one replica has received it. */
   transfer(from: string, to: string): Promise<unknown>;
 }

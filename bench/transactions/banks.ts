@@ -83,8 +83,13 @@ export const bank = defineEngine({
       for (const { balance } of accounts.values()) sum += balance;
       return sum;
     },
+    totalOfField({ accounts }) {
+      let sum = 0;
+      for (const { balance } of accounts.values({ fields: ['balance'] })) sum += balance;
+      return sum;
+    },
   },
-  queryTimeout: { total: 60_000 },
+  queryTimeout: { total: 60_000, totalOfField: 60_000 },
 });
 
 export const stateBank = defineEngine({
