@@ -362,7 +362,7 @@ describe('the build of an index', function () {
       unique,
       codeOf(table({ migrations: [NUMBERED] }).unique('host')),
       /"keeps: \['host'\]" avoids the build\.$/,
-      6000,
+      15_000,
     ],
   } as const;
 

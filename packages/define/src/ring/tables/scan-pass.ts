@@ -109,7 +109,7 @@ function checkSlice(
   }
   if (writes.growth <= 0 || !backfill || hasIndexedDefault(schema)) return;
   const { bytes, limitBytes } = batch.quota.sizes;
-  if (bytes > MAX_FULLNESS * limitBytes)
+  if (bytes + batch.writes.dataGrowth > MAX_FULLNESS * limitBytes)
     throw new Error(
       'the engine is nearly full, so the defaults are not stored. Rows are still read with them',
     );
