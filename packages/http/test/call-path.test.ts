@@ -6,10 +6,12 @@ import { mock } from 'node:test';
 import type { CallOptions } from '@coterie/sdk/define';
 import { until } from '@coterie/test-support';
 import { Tokens, type TokenLists } from '../dist/access/tokens.js';
+import { readBody } from '../dist/call-request.js';
 import { Gateway } from '../dist/gateway.js';
 import { MAX_BODY_BYTES, PEER_TIMEOUT_MS, budgetOf, limitsOf, type Resource } from '../dist/limits.js';
 import { ServedEngine } from '../dist/served-engine.js';
 import { SharedClient } from '../dist/shared-client.js';
+import { requestWith } from './requests.js';
 
 const TOKEN = 'made-up-full-token-1';
 const OTHER = 'made-up-full-token-2';
@@ -153,6 +155,18 @@ describe('A call over a connection that stays open', () => {
       ['ada', [1]],
       ['bob', [3]],
     ]);
+  });
+});
+
+describe('A body that a server with large buffers has received completely', () => {
+  it('is refused above the largest size', async () => {
+    const read = (length: number): Promise<string> => {
+      const request = requestWith({ 'content-length': `${length}` }, 'POST');
+      for (const chunk of [Buffer.alloc(length), null]) request.push(chunk);
+      return readBody(request, () => undefined);
+    };
+    assert.equal((await read(MAX_BODY_BYTES)).length, MAX_BODY_BYTES);
+    await assert.rejects(read(MAX_BODY_BYTES + 1), { status: 413 });
   });
 });
 
