@@ -58,9 +58,14 @@ function textBytes(text: string): number {
 export function parsedBytes(json: string): number {
   let values = 0;
   let isInString = false;
+  const hasEscapes = json.includes('\\');
   for (let at = 0; at < json.length; at++) {
     const char = json[at];
-    if (char === '\\') at++;
+    if (char === '"' && !hasEscapes) {
+      // Most of a body is in its strings, and the next quotation mark ends this one.
+      at = json.indexOf('"', at + 1);
+      if (at < 0) break;
+    } else if (char === '\\') at++;
     else if (char === '"') isInString = !isInString;
     else if (!isInString && (char === ',' || char === '{' || char === '[')) values += char === ',' ? 0.5 : 1;
   }

@@ -7,6 +7,7 @@ import type { CallOptions } from '@coterie/sdk/define';
 import { until } from '@coterie/test-support';
 import { Tokens, type TokenLists } from '../dist/access/tokens.js';
 import { readBody } from '../dist/call-request.js';
+import { parsedBytes } from '../dist/footprint.js';
 import { Gateway } from '../dist/gateway.js';
 import { MAX_BODY_BYTES, PEER_TIMEOUT_MS, budgetOf, limitsOf, type Resource } from '../dist/limits.js';
 import { ServedEngine } from '../dist/served-engine.js';
@@ -167,6 +168,15 @@ describe('A body that a server with large buffers has received completely', () =
     };
     assert.equal((await read(MAX_BODY_BYTES)).length, MAX_BODY_BYTES);
     await assert.rejects(read(MAX_BODY_BYTES + 1), { status: 413 });
+  });
+});
+
+describe('The estimate of the memory for parsed arguments', () => {
+  it('counts the values outside of strings, with and without escapes', () => {
+    for (const text of ['"{,["', '""', '"\\"{,["', '"\\\\"'])
+      assert.equal(parsedBytes(`[${text},{},${text},[]]`), parsedBytes('[1,{},1,[]]'));
+    assert.equal(parsedBytes('[{},"{,['), parsedBytes('[{},'));
+    assert.ok(parsedBytes('[{},') > parsedBytes('['));
   });
 });
 
