@@ -1,6 +1,7 @@
 import { parsePlainJson, type TableRow } from '@coterie/sdk/define';
 import { jsonFault } from '@coterie/sdk/internal';
 import { withTypes } from '@coterie/sdk/portable';
+import { startOf } from '../graphemes.js';
 import { Conversion, type FieldError } from './conversion.js';
 import { fromExtendedJson } from './extended-json.js';
 import { COPY_ADVICE, PSQL_ADVICE, formatOf } from './file-kinds.js';
@@ -56,7 +57,7 @@ export async function* rowBatches(
       const key = toRowJson(row.key);
       const earlier = keys.add(key, line);
       if (earlier === undefined) return row;
-      throw new LineError(line, `the key ${key.slice(0, 200)} is also on line ${earlier}`, 'repeated key');
+      throw new LineError(line, `the key ${startOf(key, 200)} is also on line ${earlier}`, 'repeated key');
     } catch (cause) {
       const error =
         cause instanceof LineError
@@ -69,16 +70,17 @@ export async function* rowBatches(
   let batch: NumberedRow[] = [];
   let chars = 0;
   try {
-    for await (const entry of (format === 'csv' ? csvEntries : jsonEntries)(file, options)) {
-      const row = rowOf(entry);
-      if (row === undefined) continue;
-      if (batch.length === BATCH_ROWS || (batch.length > 0 && chars + entry.chars > BATCH_CHARS)) {
-        yield batch;
-        [batch, chars] = [[], 0];
+    for await (const entries of (format === 'csv' ? csvEntries : jsonEntries)(file, options))
+      for (const entry of entries) {
+        const row = rowOf(entry);
+        if (row === undefined) continue;
+        if (batch.length === BATCH_ROWS || (batch.length > 0 && chars + entry.chars > BATCH_CHARS)) {
+          yield batch;
+          [batch, chars] = [[], 0];
+        }
+        batch.push(row);
+        chars += entry.chars;
       }
-      batch.push(row);
-      chars += entry.chars;
-    }
   } catch (error) {
     // An earlier row may have a fault too, and the first one is to be named.
     if (batch.length > 0 && !(error instanceof CopyError)) yield batch;
@@ -90,7 +92,7 @@ export async function* rowBatches(
 async function* csvEntries(
   { head, texts }: FileText,
   { declaredKey, keyFields = declaredKey, conversion = new Conversion(), onCsv }: RowOptions,
-): AsyncGenerator<Entry, void> {
+): AsyncGenerator<Iterable<Entry>, void> {
   if (keyFields === undefined)
     throw new LineError(
       1,
@@ -102,32 +104,31 @@ async function* csvEntries(
   for await (const { line, chars, separator, cells } of csvRecords(head, texts)) {
     // Spreadsheets avoid the comma as a separator in the countries in which it marks decimals.
     const source = { isCsv: true, isForeign: true, mayGroup: separator !== ',' };
-    yield {
-      line,
-      chars,
-      read: () => flatRow(line, conversion.ofCells(cells(), source), key, ['', null]),
-    };
+    yield [{ line, chars, read: () => flatRow(line, conversion.ofCells(cells(), source), key, ['', null]) }];
   }
 }
 
 async function* jsonEntries(
   { texts }: FileText,
   { keyFields, declaredKey, conversion = new Conversion(), warn }: RowOptions,
-): AsyncGenerator<Entry, void> {
+): AsyncGenerator<Iterable<Entry>, void> {
   let form: Pick<RowOptions, 'keyFields'> | undefined;
   const keyFieldsFor = (first: object): RowOptions['keyFields'] =>
     (form ??= { keyFields: keyFields ?? (isExported(first) ? undefined : declaredKey) }).keyFields;
   /** The first line with a backslash. `mayBeCopied` holds while all backslashes look like doubled escapes. */
   let doubledFrom: number | undefined;
   let mayBeCopied = true;
-  for await (const json of jsonTexts(texts)) {
-    const { line, text } = json;
-    yield { line, chars: text.length, read: () => jsonRow(json, keyFieldsFor, conversion) };
-    if (mayBeCopied && text.includes('\\')) {
-      doubledFrom ??= line;
-      mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
+  function* entriesOf(objects: Iterable<JsonText>): Generator<Entry, void> {
+    for (const json of objects) {
+      const { line, text } = json;
+      yield { line, chars: text.length, read: () => jsonRow(json, keyFieldsFor, conversion) };
+      if (mayBeCopied && text.includes('\\')) {
+        doubledFrom ??= line;
+        mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
+      }
     }
   }
+  for await (const objects of jsonTexts(texts)) yield entriesOf(objects);
   if (mayBeCopied && doubledFrom !== undefined) warn?.(doubledFrom, `check this row. ${COPY_ADVICE}`);
 }
 
@@ -208,7 +209,7 @@ function flatRow(
   const parts = keyFields.map((field) => {
     if (Object.hasOwn(row, field) && !absent.includes(row[field])) return row[field];
     throw new TypeError(
-      `it has no key in the field "${field}". Its fields: ${Object.keys(row).join(', ').slice(0, 300)}`,
+      `it has no key in the field "${field}". Its fields: ${startOf(Object.keys(row).join(', '), 300)}`,
     );
   });
   return { line, key: parts.length === 1 ? parts[0] : parts, row, shape: undefined };
@@ -216,9 +217,8 @@ function flatRow(
 
 function fieldsIn(json: unknown): number {
   if (typeof json !== 'object' || json === null) return 0;
-  const values = Object.values(json) as unknown[];
-  return values.reduce<number>(
-    (sum, value) => sum + fieldsIn(value),
-    Array.isArray(json) ? 0 : values.length,
-  );
+  let fields = 0;
+  if (Array.isArray(json)) for (const item of json) fields += fieldsIn(item);
+  else for (const name in json) fields += 1 + fieldsIn((json as Fields)[name]);
+  return fields;
 }

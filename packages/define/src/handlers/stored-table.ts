@@ -17,7 +17,7 @@ import { duplicateRows, markDuplicate, unmarkDuplicate } from './duplicates.js';
 import { withDefaults } from './fitting.js';
 import type { Indexed } from './held-rows.js';
 import { describe } from './invocation.js';
-import { decodeRow, inRow, storedRow } from './rows.js';
+import { decodeRow, encodeRow, inRow, shapeOf, storedRow, upgradeRow } from './rows.js';
 
 /**
  * How much of clearing a table, or of deriving pending rows, a transaction does itself. Later records do
@@ -26,7 +26,7 @@ import { decodeRow, inRow, storedRow } from './rows.js';
 export const MAX_INLINE_ROWS = 1000;
 export const MAX_INLINE_BYTES = 256 * 1024;
 const NO_INDEXES: readonly DerivedIndex[] = [];
-const EMPTY: Keyspace = { get: () => undefined, seek: () => undefined };
+const EMPTY: Keyspace = { get: () => undefined, seek: () => undefined, count: () => 0 };
 
 /** What a derived index lacks. */
 interface Lag {
@@ -118,6 +118,17 @@ export class StoredTable {
     // A cleared table has only the rows of this transaction.
     if (this.isCleared) return true;
     return scan?.defaults === 'stored' && !this.catchUp(scan).isBehind;
+  }
+
+  /** Stores a row in the shape of the catalog. @throws what a migration throws */
+  migrate(key: string, stored: string): void {
+    const { shape } = this.catalog;
+    const old = storedRow(stored);
+    // A migration may change its argument.
+    const before = this.indexedOf(old);
+    const row = upgradeRow(this.schema, old, shapeOf(stored), shape);
+    this.write(key, stored, encodeRow(row, shape), before, shape === this.schema.shape ? row : undefined);
+    this.claimDerived(key, shape);
   }
 
   /** Adds a row to an index that is being built. @throws TypeError if the row does not fit the index */
@@ -284,14 +295,15 @@ export class StoredTable {
   ): void {
     if (old === values) return;
     const prefix = indexPrefix(index.id);
+    // A complete index has the old entry and lacks the new one, so neither is looked up.
+    const isComplete = index.backfill === undefined;
     if (old !== undefined) {
-      this.writes.set(prefix + old + key, undefined);
+      this.writes.set(prefix + old + key, undefined, isComplete ? '' : undefined);
       unmarkDuplicate(this.writes, index, old);
     }
     if (values === undefined) return;
-    // A complete index lacks this entry. A value that is free now needs no check later: another row that takes it finds
-    // this one. But a pending row may have the value as its default.
-    const isComplete = index.backfill === undefined;
+    // A value that is free now needs no check later: another row that takes it finds this one. But a pending row may
+    // have the value as its default.
     if (
       !isComplete ||
       (index.unique && (this.mayLackUniqueDefault || firstWith(this.writes, prefix + values) !== undefined))
