@@ -100,7 +100,7 @@ describeWith(
         assert.match(await page.locator('body').innerText(), /^User 61002 may not connect to the daemon/);
       }));
 
-    it('says on every tab that a partition has cost the quorum, and catches up when it heals', () =>
+    it('says on every tab that a partition has cost the quorum, catches up when it heals, and keeps the loss in view', () =>
       visit(1, 0, async (tab) => {
         const alert = tab.page.getByRole('alert');
         await tab.says('3 of 3 votes');
@@ -132,6 +132,19 @@ describeWith(
         await hosts.heal();
         await alert.waitFor({ state: 'hidden' });
         await tab.lists('Data', ["'first'", "'second'"]);
+        await cluster.agree(IDS, PATIENCE);
+        await tab.show('Ring');
+        await cluster.node(3).die();
+        const changes = tab.page.locator('#changes');
+        await changes
+          .getByText(`${nameOf(3)} left the ring`)
+          .filter({ hasText: /, quorate\)$/ })
+          .waitFor();
+        await changes
+          .getByText(`${nameOf(1)} lost quorum for`)
+          .first()
+          .waitFor();
+        await tab.fits('ring-loss');
         assert.deepEqual(tab.errors, []);
       }));
   },

@@ -40,12 +40,20 @@ export function showPrograms(state: State): void {
   setText(byId('supervised-note'), supervisedNote(state));
   connectedTable.show(
     [{ name: 'Program' }, { name: 'PID', number: true }, { name: 'Engines' }],
-    state.programs.map(({ name, process, engines }) => [name, `${process}`, engines.join(', ')]),
+    state.programs.map(({ name, process, engines }) => [
+      name,
+      process === 0 ? 'unknown' : `${process}`,
+      engines.join(', '),
+    ]),
   );
-  setText(
-    byId('connected-note'),
-    state.programs.length > 0 ? '' : `No program is connected to ${here(state)}.`,
-  );
+  setText(byId('connected-note'), connectedNote(state));
+}
+
+function connectedNote(state: State): string {
+  if (state.programs.length === 0) return `No program is connected to ${here(state)}.`;
+  return state.programs.some(({ process }) => process === 0)
+    ? 'The daemon identifies a program, including this dashboard, only if it has the plugin ipc-qb and can see the process.'
+    : '';
 }
 
 function supervisedRow(program: SupervisedProgram): (Cell | string)[] {

@@ -96,6 +96,8 @@ export interface Change {
   /** What has changed soon before and after it, and how many changes are not named. */
   readonly further?: readonly { readonly at: number; readonly text: string }[] | undefined;
   readonly more?: number | undefined;
+  /** When the node lost its quorum in this incident. */
+  readonly losses?: readonly { readonly at: number; readonly text: string }[] | undefined;
 }
 
 export interface Engine {
@@ -109,6 +111,7 @@ export interface Engine {
 
 export interface Program {
   readonly name: string;
+  /** 0: the daemon does not know the processes behind these connections. */
   readonly process: number;
   readonly engines: readonly string[];
 }
@@ -147,6 +150,14 @@ export interface Listing {
   readonly keys: readonly { readonly key: string; readonly type: string; readonly value: string }[];
 }
 
+/** Where a page of a listing begins. */
+export interface Place {
+  /** The number of items that were before it when they were counted. */
+  readonly position: number;
+  /** The cursor. */
+  readonly after: string;
+}
+
 /** A page of the data of an engine with tables, and what else can be shown. */
 export interface EngineData {
   readonly at: number;
@@ -160,6 +171,8 @@ export interface EngineData {
   readonly fields: readonly string[];
   readonly columns: readonly string[];
   readonly cells: readonly (readonly string[])[];
+  /** Some places before this page, and last its own. */
+  readonly places: readonly Place[];
   /** The cursor of the next page. */
   readonly next?: string | undefined;
 }

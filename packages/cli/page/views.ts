@@ -49,10 +49,12 @@ function showChanges(changes: Changes): void {
   setText(byId('changes-note'), list.length === 0 ? 'The ring has not changed.' : note);
 }
 
-function changeItem({ at, title, text, evidence = [], advice, further = [], more }: Change): HTMLElement {
+function changeItem(change: Change): HTMLElement {
+  const { at, title, text, evidence = [], advice, further = [], more, losses = [] } = change;
   const item = element('li');
   const said = element('div');
   said.append(element('strong', title), element('p', text));
+  said.append(...losses.map((each) => element('p', `${moment(each.at)}: ${each.text}`, 'loss')));
   if (more) said.append(element('p', `${more} more changes`));
   said.append(...further.map((each) => element('p', `${moment(each.at)}: ${each.text}`, 'further')));
   if (advice !== undefined) {

@@ -404,6 +404,11 @@ describe('The live screen of status', () => {
     assert.match(lines.at(-1)!, /ring 1\.28 of 3 nodes; joined: 3; another ring was detected$/);
   });
 
+  it('does not blame another ring if another node was the first to miss a node', () => {
+    const changes = [{ ...now.changes[0]!, code: 'joinWithNews' as const }];
+    assert.match(liveScreen({ ...now, changes }, began).at(-1)!, /left: 2; a node asked for a new ring$/);
+  });
+
   it('shows advice as a whole in 80 columns', () => {
     const lines = liveScreen(now, began, 80);
     const advice = lines.slice(0, lines.indexOf(''));

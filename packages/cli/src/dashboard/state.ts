@@ -1,19 +1,16 @@
 import { duration } from '../live/duration.js';
 import { findings } from '../status/findings.js';
 import { ratesBetween, type EngineRates, type Sample } from '../top/rates.js';
-import type { Changes, Point, RingNode, State } from '../../page/update.js';
-import { changeText } from './changes.js';
+import type { Point, RingNode, State } from '../../page/update.js';
 
 /** Lower service numbers belong to corosync and to Coterie's own engines. */
 const FIRST_FREE_SERVICE = 1024;
 
-export interface Seen extends Pick<State, 'programs' | 'groups' | 'supervised'> {
+export interface Seen extends Pick<State, 'changes' | 'programs' | 'groups' | 'supervised'> {
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly before: Sample | undefined;
   readonly after: Sample;
-  /** Undefined if only this node's history is available. */
-  readonly changes: Changes | undefined;
 }
 
 /** What the page shows. */
@@ -21,7 +18,6 @@ export function stateOf({ at, before, after, programs, groups, supervised, chang
   const now = after.node;
   const { node, cluster, transport, encryption, ring, quorate, votes } = now;
   const measured = before !== undefined;
-  const names = Object.fromEntries(now.nodes.map(({ nodeId, name }) => [nodeId, name]));
   const rates = ratesBetween(before ?? after, after);
   const age = (since: string | undefined) =>
     since === undefined ? undefined : duration(at - Date.parse(since));
@@ -40,14 +36,7 @@ export function stateOf({ at, before, after, programs, groups, supervised, chang
         ...(measured ? { messages, bytes } : {}),
       };
     }),
-    changes: changes ?? {
-      list: now.changes.map((change) => ({
-        at: Date.parse(change.at),
-        title: changeText(change, names),
-        text: change.reason,
-      })),
-      note: `As ${node === undefined ? 'this node' : `node ${node}`} has seen them.`,
-    },
+    changes,
     engines: rates.engines
       .toSorted(usersFirst)
       .map(({ name, programs: connected, sent, received, slow }) => ({

@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { HistoryClient } from '@coterie/engine-history/client';
+import { askNodes } from '@coterie/engine-history/internal/cli';
 import { SamClient } from '@coterie/engine-sam/client';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
@@ -78,7 +79,7 @@ export class Watcher {
     await using cpg = await CpgClient.connect(options).catch(unlessRefused);
     await using sam = await SamClient.connect(options).catch(unlessRefused);
     await using history = await HistoryClient.connect(options).catch(unlessRefused);
-    const causes = new ChangeReader(history);
+    const causes = new ChangeReader(history && ((since) => askNodes(history, since)));
     let groups: State['groups'];
     let ring = { id: '', refreshes: 0 };
     let before: Sample | undefined;
@@ -87,10 +88,11 @@ export class Watcher {
       const supervised = sam && (await readSupervised(sam).catch(unlessRefused));
       const after = await sample(node);
       const at = Date.now();
-      const { ring: id } = after.node;
+      // The quorum can also come and go within one ring.
+      const id = `${after.node.ring} ${after.node.quorate}`;
       ring = id === ring.id ? { id, refreshes: ring.refreshes + 1 } : { id, refreshes: 0 };
-      const changes = causes.upTo(id);
-      if (ring.refreshes === ASKED_AGAIN || (changes === undefined && ring.refreshes % ASKED_AGAIN === 1))
+      const changes = causes.changes(id, after.node);
+      if (ring.refreshes === ASKED_AGAIN || (!causes.hasExplained(id) && ring.refreshes % ASKED_AGAIN === 1))
         causes.refresh(id).catch(this.failed);
       this.tell(signal, () => {
         this.trouble = undefined;

@@ -1,21 +1,11 @@
 import { paint, printable } from '@coterie/cli-kit';
 import { stamp } from '@coterie/cli-kit/internal';
-import type { GatherReason } from '@coterie/sdk';
 import { duration } from '../live/duration.js';
 import { wrap } from '../width.js';
+import { reasonOf } from './change-reason.js';
 import { nodeTable } from './node-table.js';
 import { problems, quorum, title, tolerance } from './screen.js';
 import type { RingChange, Snapshot } from './snapshot.js';
-
-/** Why a node has left its ring, where the log says it in the terms of the protocol. */
-const meanings = new Map<GatherReason | undefined, string>([
-  ['tokenLost', 'the token was lost'],
-  ['join', 'a node asked for a new ring'],
-  ['foreignRing', 'another ring was detected'],
-  ['joinWithNews', 'another ring was detected'],
-  ['foreignMessage', 'another ring was detected'],
-  ['interfaceChanged', 'this node searched for other nodes'],
-]);
 
 /** The output of `coterie status --watch`. It also says how old everything is, and what has changed last. */
 export function liveScreen(now: Snapshot, at: number, width = Infinity): string[] {
@@ -32,8 +22,9 @@ export function liveScreen(now: Snapshot, at: number, width = Infinity): string[
   return lines;
 }
 
-function describe({ at, ring, members, joined, left, reason, code }: RingChange): string {
-  const meaning = meanings.get(code) ?? reason;
+function describe(change: RingChange): string {
+  const { at, ring, members, joined, left } = change;
+  const meaning = reasonOf(change);
   const nodes = members.length === 1 ? '1 node' : `${members.length} nodes`;
   const news = [
     ...(joined.length > 0 ? [`joined: ${joined.join(' ')}`] : []),

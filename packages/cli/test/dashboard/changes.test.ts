@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import type { HistoryRecord, NodeHistory } from '@coterie/engine-history/internal';
-import { explainAll } from '../../dist/dashboard/changes.js';
+import { CoterieError } from '@coterie/sdk';
+import { ChangeReader, explainAll } from '../../dist/dashboard/changes.js';
+import type { RingChange } from '../../dist/status/snapshot.js';
 
 const SECOND = 1000;
 const names = { 1: 'a', 2: 'b', 3: 'c' };
@@ -67,5 +69,101 @@ describe('The changes that the dashboard shows', () => {
       list.map(({ further, more }) => [further?.length, more]),
       [[5, 14]],
     );
+  });
+});
+
+describe('The losses of quorum that the dashboard shows', () => {
+  const quorum = (quorate: boolean): Told => ({ kind: 'quorum', quorate });
+  const begun = [
+    [0, { kind: 'start' }],
+    [1, ring('1.4', all, [], all)],
+    [1, quorum(false)],
+    [2, quorum(true)],
+  ] as const;
+  /** Node 1 is alone for 12 s. */
+  const alone = (at: number) =>
+    [
+      [at, left('1.4', all)],
+      [at + 1, ring(`1.${at}`, [1], [2, 3], [])],
+      [at + 1, quorum(false)],
+      [at + 12, left(`1.${at}`, [1])],
+      [at + 13, ring(`2.${at}`, all, [], [2, 3])],
+      [at + 13, quorum(true)],
+    ] as const;
+  const incidents = (...told: Parameters<typeof history>[1][]) =>
+    explainAll({ own: history(1, ...told), others: [], missing: [] }).list;
+  const losses = (...told: Parameters<typeof history>[1][]) =>
+    incidents(...told).map((each) => each.losses!.map(({ at, text }) => `${at / SECOND}: ${text}`));
+
+  it('stay when later changes of the same incident keep the quorum', () => {
+    const later = [120, 125, 130, 135, 140, 145].flatMap((at) => [
+      [at, left('1.4', all)] as const,
+      [at + 1, ring(`1.${at}`, all, [], [])] as const,
+    ]);
+    assert.deepEqual(losses(...begun, ...alone(100), ...later), [['101: a lost quorum for 12 s'], []]);
+  });
+
+  it('each belong to their own incident', () => {
+    assert.deepEqual(losses(...begun, ...alone(100), ...alone(5000).slice(0, 3)), [
+      ['5001: a lost quorum'],
+      ['101: a lost quorum for 12 s'],
+      [],
+    ]);
+  });
+
+  it('include those before the next ring has formed, and those within a ring', () => {
+    const early = [
+      [100, left('1.4', all)],
+      [101, quorum(false)],
+      [102, ring('1.8', [1], [2, 3], [])],
+      [161, quorum(true)],
+      [170, quorum(false)],
+      [170.5, quorum(true)],
+    ] as const;
+    assert.deepEqual(losses(...begun, ...early), [
+      ['101: a lost quorum for 1 min', '170: a lost quorum for less than 1 s'],
+      [],
+    ]);
+  });
+
+  it('are counted if an incident has many', () => {
+    const [latest] = losses(...begun, ...[100, 120, 140, 160, 180, 200, 220].flatMap(alone));
+    assert.deepEqual(
+      [latest!.length, latest![0]],
+      [5, '141: a lost quorum for 12 s, after 2 earlier losses'],
+    );
+  });
+
+  it('do not include the start of a daemon', () => {
+    const again = begun.map(([at, told]) => [at + 5000, told] as const);
+    assert.deepEqual(losses(...begun, ...again).flat(), []);
+  });
+});
+
+describe('A change that the nodes have not explained yet', () => {
+  const change = (id: string): RingChange => ({
+    ...{ at: new Date(990 * SECOND).toISOString(), ring: id, members: [1], left: [2], joined: [] },
+    ...{ reason: 'merge during join', code: 'joinWithNews' },
+  });
+  const seen = { node: 1, nodes: [], changes: ['1.14', '1.10', '1.c'].map(change) };
+  const histories = { own, others: [], missing: [] };
+
+  it('says so, above the incidents that are explained', async () => {
+    const reader = new ChangeReader(async () => histories);
+    await reader.refresh('1.10');
+    const [first, ...earlier] = reader.changes('1.14', seen).list;
+    assert.deepEqual(
+      [first?.title, first?.text],
+      ['node 2 left (ring 1.14 of 1 node)', 'The nodes are being asked for the cause…'],
+    );
+    assert.deepEqual(earlier, explainAll(histories).list);
+  });
+
+  it('says how the node noticed it if there is no history to read', async () => {
+    const refused = () => Promise.reject(new CoterieError('COTERIE_E_CLIENT_REFUSED', 'no history'));
+    for (const reader of [new ChangeReader(undefined), new ChangeReader(refused)]) {
+      await reader.refresh('1.14');
+      assert.equal(reader.changes('1.14', seen).list[0]?.text, 'a node asked for a new ring');
+    }
   });
 });

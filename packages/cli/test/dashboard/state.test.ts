@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { value, type DatabaseValue } from '@coterie/sdk';
+import { ChangeReader } from '../../dist/dashboard/changes.js';
 import { programsOf } from '../../dist/dashboard/programs.js';
 import { stateOf } from '../../dist/dashboard/state.js';
 import { snapshot } from '../../dist/status/read-snapshot.js';
@@ -39,7 +40,8 @@ function sample(at: number, messages: number): Sample {
 }
 
 describe('The state that the dashboard shows', () => {
-  const seen = { at: NOW, after: sample(2000, 50), programs: [], groups: undefined, changes: undefined };
+  const changes = new ChangeReader(undefined).changes('', node);
+  const seen = { at: NOW, after: sample(2000, 50), programs: [], groups: undefined, changes };
 
   it('has the ring, and what has happened in a second', () => {
     const state = stateOf({ ...seen, before: sample(1000, 10) });
@@ -81,5 +83,18 @@ describe('The state that the dashboard shows', () => {
       { name: 'coterie dashboard', process: 42, engines: ['service 9'] },
       { name: 'shop', process: 4711, engines: ['cpg', 'quorum'] },
     ]);
+  });
+
+  it('has one entry for the programs whose processes the daemon does not know', () => {
+    const unknown = ['service2.-1.0x5', 'service3.-1.0x6', 'service9.0.0x7'].map(
+      (connection) => [`stats.ipcs.${connection}.procname`, value.string('')] as const,
+    );
+    const [first, ...known] = programsOf(new Map([...keys, ...unknown]), 42);
+    assert.deepEqual(first, {
+      name: 'unidentified programs',
+      process: 0,
+      engines: ['cpg', 'quorum', 'service 9'],
+    });
+    assert.deepEqual(known, programsOf(keys, 42));
   });
 });
