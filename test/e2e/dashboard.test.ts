@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { value } from '@coterie/sdk';
@@ -23,6 +25,7 @@ const HOSTILE = '<img src=x onerror="document.title=1"><script>document.title=1<
 const SHOWN = HOSTILE.replace('\u001b', '\\x1b').replace('\u202e', '\\u202e');
 
 const NOTE = { text: `a   b${'x'.repeat(4995)}`, bytes: Buffer.alloc(1024, 0xab) };
+const FAMILY = '👨‍👩‍👧';
 const DAY = new Date('2030-01-31T12:00:00Z');
 const ODD = 'keys_of_every_kind_that_a_table_can_have';
 const ODD_KEYS = [
@@ -75,6 +78,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     // The dashboard reuses a listing of the database for a second, so it could miss a key that is set later.
     await using database = await ConfdbClient.connect({ runDir });
     await database.set('shop.long', value.string(NOTE.text));
+    await database.set('shop.emoji', value.string(FAMILY.repeat(50)));
     dashboard = await serve([...COTERIE, 'dashboard', '--run-dir', runDir, '--port', '0']);
     chromium = await openBrowser();
     tab = await DashboardTab.open(chromium, dashboard.said);
@@ -157,6 +161,8 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     await page.getByRole('searchbox').fill('shop.long');
     await button('Show all').click();
     assert.equal(await rows('Database').locator('td span').innerText(), NOTE.text);
+    await page.getByRole('searchbox').fill('shop.emoji');
+    assert.equal(await rows('Database').locator('td span').innerText(), `${FAMILY.repeat(37)}…`);
   });
 
   it('pages long lists, and shows each new page from its top', async () => {
@@ -167,9 +173,9 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       assert.ok(y > 0 && y < 600, `the first row of ${table} is at ${y}`);
     };
     await choose('table.orders');
-    await next('Data', 'Page 2');
+    await next('Data', '51 to 100');
     await tab.lists('Data', numbers(50, 100).map(String));
-    await next('Data', 'Page 3');
+    await next('Data', '101 to 120');
     assert.ok(await button('Next').isDisabled());
     await tab.fits('data-pages');
     await button('Previous').click();
@@ -190,6 +196,70 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       'Process groups',
       numbers(597, 610).map((i) => `room ${i}`),
     );
+    await button('First').click();
+    await tab.says('1 to 100 of 513');
+    await button('Last').click();
+    await tab.says('501 to 513 of 513');
+  });
+
+  it('goes to the last page of a table, returns to it, and leaves it when its rows are gone', async () => {
+    await using admin = await EngineAdmin.connect(SHOP, { runDir });
+    const keys = numbers(120, 210);
+    await admin.load(
+      'orders',
+      keys.map((key) => ({ key, row: { item: 'more', placed: new Date(0) } })),
+    );
+    const lists = (from: number, to: number) => tab.lists('Data', numbers(from, to).map(String));
+    await choose('table.orders');
+    await button('Last').click();
+    await tab.says('201 to 210');
+    await tab.fits('data-last');
+    await tab.show('Ring');
+    await tab.show('Data');
+    await lists(200, 210);
+    await page.reload();
+    await lists(200, 210);
+    await button('Previous').click();
+    await lists(150, 200);
+    await button('First').click();
+    await lists(0, 50);
+    await page.getByLabel('Find by').selectOption('item');
+    await find('more');
+    await button('Last').click();
+    await lists(170, 210);
+
+    await choose('table.orders');
+    await button('Last').click();
+    await lists(200, 210);
+    await Promise.all(keys.map((key) => admin.delete('orders', key)));
+    await button('Refresh').click();
+    await lists(100, 120);
+    await tab.says('101 to 120');
+  });
+
+  it('has room in each chart for a time at the end of its axis', async () => {
+    await using context = await chromium.newContext({ viewport: { width: 320, height: 720 } });
+    await context.route('**/updates*', async (route) => {
+      const update = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...update, now: Math.floor(update.now / 60_000) * 60_000, points: [] } });
+    });
+    // Notes on the canvas where the last time ends, which is drawn around its x.
+    await context.addInitScript(`{
+      const { fillText } = CanvasRenderingContext2D.prototype;
+      CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+        if (text.includes(':')) this.canvas.room = this.canvas.width - x - this.measureText(text).width / 2;
+        fillText.call(this, text, x, y);
+      };
+    }`);
+    const other = await DashboardTab.open(context, dashboard.said);
+    await other.says('Token rotation');
+    let rooms: number[] = [];
+    const haveRoom = async () => {
+      rooms = await other.page.locator('canvas').evaluateAll((all) => all.map(({ room }) => room));
+      return rooms.length === 4 && rooms.every((room) => room >= 0 && room < 32);
+    };
+    await until(haveRoom, () => `room after the last times, instead of ${rooms} px`, PATIENCE, 50);
+    await context.unrouteAll({ behavior: 'ignoreErrors' });
   });
 
   it('finds every key and indexed value as it shows them', async () => {
@@ -267,7 +337,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       new Set((await inspector.timers({ limit: 1000 })).items.map(({ state }) => state));
     await until(async () => (await states()).size === 3, 'a job in each state', PATIENCE, 200);
     for (const [view, count, row] of [
-      ['waiting', 99, /waiting.*remind\(0\)/],
+      ['waiting', 50, /waiting.*remind\(0\)/],
       ['running', 1, /running.*ship\(0\)/],
       ['failing', 1, /given up.*charge\(0\).*the card was declined/],
     ] as const) {
@@ -276,6 +346,10 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       assert.equal(await rows('Data').count(), count, view);
       await tab.fits(`jobs-${view}`);
     }
+    await choose('waiting');
+    await button('Last').click();
+    await tab.says('251 to 300');
+    await rows('Data').last().filter({ hasText: 'remind(299)' }).waitFor();
     await inspector.dropAll('ship', { pending: true });
   });
 
@@ -333,11 +407,22 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
 
   it('follows its node when a development cluster starts again', async () => {
     const project = shopProject(temporaryFolder('coterie-dashboard-'));
+    // An engine's project has no ipc-qb either, from which the daemon would learn the processes of its clients.
+    const manifest = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
+    delete manifest.dependencies['@coterie/ipc-qb'];
+    writeFileSync(join(project, 'package.json'), JSON.stringify(manifest));
     const start = () => serve([...COTERIE, 'dev', '--nodes', '2', '--no-demo'], project, /stays up/);
     await using first = await start();
     await using follower = await serve([...COTERIE, 'dashboard', '--node', '2', '--port', '0'], project);
     const other = await DashboardTab.open(chromium, `${follower.said}#data`);
     await other.says('There are none.');
+    await other.show('Programs');
+    await other
+      .rows('Connected')
+      .filter({ hasText: /^unidentified programsunknown.*quorum/ })
+      .waitFor();
+    await other.fits('programs-unidentified');
+    await other.show('Data');
     await first[Symbol.asyncDispose]();
     await other.says('cannot be refreshed');
     await using _second = await start();

@@ -9,6 +9,8 @@ const SPAN = 600;
 /** Seconds without a point after which a line is broken: nobody looked, or the daemon did not answer. */
 const GAP = 4;
 const HEIGHT = 150;
+/** The pixels that a time needs. It is centred on its tick, which can be at the end of the axis. */
+const LABEL_WIDTH = 64;
 
 interface Chart {
   readonly name: string;
@@ -89,7 +91,7 @@ export class Charts {
     const options: uPlot.Options = {
       width: this.width(),
       height: HEIGHT,
-      padding: [8, 8, 0, 0],
+      padding: [8, LABEL_WIDTH / 2, 0, 0],
       legend: { show: false },
       cursor: { sync: { key: 'charts' }, y: false, drag: { x: false } },
       scales: { x: { auto: false }, y: { range: (_, _min, max) => [0, Math.max(1, max * 1.1)] } },
@@ -101,7 +103,7 @@ export class Charts {
         {
           ...axis,
           size: 24,
-          space: 64,
+          space: LABEL_WIDTH,
           values: (_, ticks, _axis, _space, step) => ticks.map((tick) => clock(tick, step)),
         },
         { ...axis, size: 48, space: 36, values: (_, ticks) => ticks.map(short) },

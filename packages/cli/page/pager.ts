@@ -1,31 +1,31 @@
 import { element, setText } from './element.js';
 
+const TURNS = ['First', 'Previous', 'Next', 'Last'] as const;
+export type Turn = (typeof TURNS)[number];
+
 /** The buttons below a table that has several pages. */
 export class Pager {
   private readonly bar = element('div', '', 'pager');
-  private readonly previous = element('button', 'Previous');
-  private readonly next = element('button', 'Next');
+  private readonly buttons = TURNS.map((name) => element('button', name));
   private readonly place = element('span', '', 'quiet');
 
-  /** @param turn shows the next page, or with -1 the previous one */
-  constructor(table: HTMLElement, turn: (step: number) => void | Promise<void>) {
+  /** @param turn shows the page that a button names */
+  constructor(table: HTMLElement, turn: (to: Turn) => void | Promise<void>) {
     const region = table.parentElement!;
-    const go = async (step: number): Promise<void> => {
-      await turn(step);
+    const go = async (to: Turn): Promise<void> => {
+      await turn(to);
       region.focus({ preventScroll: true });
       region.parentElement!.scrollIntoView();
     };
-    this.previous.addEventListener('click', () => void go(-1));
-    this.next.addEventListener('click', () => void go(1));
-    this.bar.append(this.previous, this.next, this.place);
+    this.buttons.forEach((button, i) => button.addEventListener('click', () => void go(TURNS[i]!)));
+    this.bar.append(...this.buttons, this.place);
     this.bar.hidden = true;
     region.after(this.bar);
   }
 
   show(place: string, hasPrevious: boolean, hasNext: boolean): void {
     setText(this.place, place);
-    this.previous.disabled = !hasPrevious;
-    this.next.disabled = !hasNext;
+    this.buttons.forEach((button, i) => (button.disabled = !(i < 2 ? hasPrevious : hasNext)));
     this.bar.hidden = !hasPrevious && !hasNext;
   }
 }

@@ -1,11 +1,10 @@
+import { nameLines } from './name-lines.js';
 import type { RingNode, State } from './update.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 const RADIUS = 118;
 /** Nodes that are not in the ring stand outside. */
 const OUTSIDE = 146;
-/** A name is broken into lines of up to 12 characters, if possible after a dot or a hyphen. */
-const LINE = /.{1,12}$|.{1,11}[.-]|.{1,12}/gu;
 const LINE_HEIGHT = 19;
 /** The lines of all names together for which there is room. */
 const MAX_LINES = 16;
@@ -40,7 +39,7 @@ export function drawRing(svg: SVGSVGElement, state: State): void {
   const center = places.find(({ node }) => node.nodeId === own);
   const members = nodes.filter(({ member }) => member).length;
   const size = nodes.length > 24 ? 9 : nodes.length > 12 ? 11 : 15;
-  const lines = Math.max(...nodes.map((node) => linesOf(node).length));
+  const lines = Math.max(...nodes.map((node) => nameLines(node.name).length));
   svg.setAttribute(
     'aria-label',
     `${members} of ${nodes.length} nodes are in the ring. The node table has the details.`,
@@ -115,17 +114,13 @@ function dot({ node, x, y }: Place, size: number, own: boolean): SVGElement {
 function label({ node, angle, x, y }: Place): SVGElement {
   const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
   const side = Math.abs(cos) < 0.25 ? 'middle' : cos > 0 ? 'start' : 'end';
-  const lines = linesOf(node);
+  const lines = nameLines(node.name);
   // The lines grow away from the ring: upwards at its top, and downwards at its bottom.
   const top = y + 29 * sin + 5 - ((lines.length - 1) * LINE_HEIGHT * (1 - sin)) / 2;
   const text = make('text', { class: 'name', 'text-anchor': side });
   for (const [i, line] of lines.entries())
     text.appendChild(make('tspan', { x: x + 23 * cos, y: top + i * LINE_HEIGHT })).textContent = line;
   return text;
-}
-
-function linesOf({ name }: RingNode): string[] {
-  return name?.match(LINE) ?? [];
 }
 
 function nameOf({ nodeId, name }: RingNode): string {

@@ -7,7 +7,8 @@ const RETRY = 2000;
 
 /** Reads the rows of a view, says how old they are, and tries again until it succeeds. */
 export class Reader<T extends { readonly at: number; readonly missing?: string }> {
-  private url = '';
+  /** What a repeated read asks for. */
+  url = '';
   private request: AbortController | undefined;
   /** When the rows on the page were read. */
   private at: number | undefined;
@@ -21,7 +22,7 @@ export class Reader<T extends { readonly at: number; readonly missing?: string }
     private readonly draw: (answer: T) => void,
   ) {}
 
-  /** Reads other rows, after the view has removed its old ones. */
+  /** Reads other rows, and says so meanwhile. */
   begin(url: string): Promise<void> {
     this.at = undefined;
     this.say('Reading…', false);

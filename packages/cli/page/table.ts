@@ -4,6 +4,7 @@ import { Pager } from './pager.js';
 const PAGE_ROWS = 100;
 /** A longer text shows only this many characters until the user expands it. */
 const FOLDED_CHARS = 300;
+const graphemes = new Intl.Segmenter();
 
 export interface Cell {
   readonly text: string;
@@ -35,7 +36,10 @@ export class Table {
 
   constructor(id: string) {
     this.table = byId(id);
-    this.pager = new Pager(this.table, (step) => this.show(this.columns, this.rows, this.page + step));
+    this.pager = new Pager(this.table, (to) => {
+      const pages = { First: 0, Previous: this.page - 1, Next: this.page + 1, Last: Infinity };
+      this.show(this.columns, this.rows, pages[to]);
+    });
   }
 
   show(columns: readonly Column[], rows: Rows, page = this.page): void {
@@ -77,10 +81,11 @@ function fill(
 
 function folded(text: string): (Node | string)[] {
   if (text.length <= FOLDED_CHARS) return [text];
+  const cut = graphemes.segment(text).containing(FOLDED_CHARS)!.index;
   const shown = element('span');
   const button = element('button', '', 'fold');
   const expand = (whole: boolean): void => {
-    shown.textContent = whole ? text : `${text.slice(0, FOLDED_CHARS)}…`;
+    shown.textContent = whole ? text : `${text.slice(0, cut)}…`;
     button.textContent = whole ? 'Show less' : 'Show all';
     button.onclick = () => expand(!whole);
   };

@@ -54,7 +54,7 @@ export default class Dashboard extends DaemonCommand {
         async engineData(query, socket) {
           if (!(await access?.isOwn(socket)))
             throw new Error('Only root and the user who has started the dashboard may see it.');
-          return unlessHung(runDir(), () => readEngineData(runDir(), query));
+          return unlessHung(runDir(), () => readEngineData(runDir(), query, () => !socket.destroyed));
         },
       },
       { host: flags.host, port: flags.port, refusal: access && ((socket) => access.refusal(socket)) },

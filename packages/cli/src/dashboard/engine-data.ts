@@ -4,36 +4,51 @@ import type {
   EngineInspector,
   InspectedPage,
   InspectedTimer,
+  PageRequest,
   TableRow,
 } from '@coterie/sdk/define';
 import type { EngineData } from '../../page/update.js';
 import { valueOfWord } from '../data/words.js';
 import { administering, inspecting } from '../engines/defined-engine.js';
-import { listFailing, listTimers } from '../engines/listings.js';
+import { listFailing, listTimers, type Listing } from '../engines/listings.js';
+import { PAGE_ITEMS, readPage, type Paged } from './paging.js';
 import { rowColumns } from './row-columns.js';
 import { keyShownAs } from './shown-key.js';
 
 /** An engine with tables has this counter and `errors` from its start. Its sizes appear only after the first write. */
 const CONFLICTS = /^stats\.([^.]+)\.conflicts$/;
 const TABLE = 'table.';
-const PAGE_ITEMS = 50;
 /** The pages of timers that one request searches for jobs. Its cursor continues the search. */
 const SEARCHED_PAGES = 400;
 
-type Cells = Pick<EngineData, 'columns' | 'cells' | 'next'>;
-
 /**
  * One page of the view `table.NAME`, `waiting`, `running` or `failing` of an engine. Each defaults to the first one.
- * `value` searches a table, by its key or by the field `by`.
+ * `value` searches a table, by its key or by the field `by`. `position`, `after` and `end` select the page: see
+ * {@link readPage}.
+ * @param isWanted returns false once the browser has stopped waiting
  */
-export async function readEngineData(runDir: string, query: URLSearchParams): Promise<EngineData> {
+export async function readEngineData(
+  runDir: string,
+  query: URLSearchParams,
+  isWanted: () => boolean,
+): Promise<EngineData> {
   const counters = await readKeys(runDir, ['stats.']);
   const engines = [...counters.keys()]
     .flatMap((key) => CONFLICTS.exec(key)?.[1] ?? [])
     .filter((name) => counters.has(`stats.${name}.errors`))
     .sort();
   const engine = query.get('engine') || (engines[0] ?? '');
-  const empty = { at: Date.now(), engines, engine, views: [], view: '', fields: [], columns: [], cells: [] };
+  const empty = {
+    at: Date.now(),
+    engines,
+    engine,
+    views: [],
+    view: '',
+    fields: [],
+    columns: [],
+    cells: [],
+    places: [],
+  };
   if (!engines.includes(engine))
     return { ...empty, missing: `This node has no engine ${engine && `"${engine}" `}with tables.` };
   return inspecting(engine, runDir, async (inspector) => {
@@ -46,20 +61,30 @@ export async function readEngineData(runDir: string, query: URLSearchParams): Pr
     ];
     const view = query.get('view') || views[0]!.id;
     const table = view.replace(TABLE, '');
-    const after = query.get('after') ?? '';
-    const withCells = ({ columns, cells, next }: Cells) => ({ ...empty, views, view, columns, cells, next });
+    const from = { position: Number(query.get('position')) || 0, after: query.get('after') ?? '' };
+    const paged = <P extends InspectedPage<unknown>>(read: (request: PageRequest) => Promise<P>) =>
+      readPage(
+        (request) => (isWanted() ? read(request) : Promise.reject(new Error('The request was cancelled.'))),
+        from,
+        Number(query.get('end')),
+      );
+    const withCells = ({ page: { columns, cells, next }, places }: Paged<Listing>) => ({
+      ...empty,
+      ...{ views, view, columns, cells, next, places },
+    });
     if (!views.some(({ id }) => id === view))
       return { ...empty, views, missing: `The engine has no table "${table}".` };
-    if (view === 'failing') return withCells(await listFailing(inspector, { after }));
-    if (view === 'waiting' || view === 'running') return withCells(await listJobs(inspector, view, after));
+    if (view === 'failing') return withCells(await paged((request) => listFailing(inspector, request)));
+    if (view === 'waiting' || view === 'running')
+      return withCells(await paged((request) => listJobs(inspector, view, request)));
     const value = query.get('value');
-    const { items, next } = await (value
-      ? administering(engine, runDir, (admin) => find(admin, table, query.get('by'), value, after), {
-          stale: true,
-        })
-      : inspector.rows(table, { after }));
+    const search = (admin: EngineAdmin, text: string) =>
+      paged((request) => find(admin, table, query.get('by'), text, request));
+    const { page, places } = await (value
+      ? administering(engine, runDir, (admin) => search(admin, value), { stale: true })
+      : paged((request) => inspector.rows(table, request)));
     const fields = [...new Set((await inspector.indexes(table)).map(([first]) => first!))];
-    return { ...withCells({ ...rowColumns(items), next }), fields };
+    return { ...withCells({ page: { ...page, ...rowColumns(page.items) }, places }), fields };
   });
 }
 
@@ -69,11 +94,11 @@ async function find(
   table: string,
   field: string | null,
   text: string,
-  after: string,
+  request: PageRequest,
 ): Promise<InspectedPage<TableRow>> {
   const look = async (value: unknown): Promise<InspectedPage<TableRow>> =>
     field
-      ? admin.find(table, { [field]: value }, { after })
+      ? admin.find(table, { [field]: value }, request)
       : { items: [(await admin.get(table, value)) ?? []].flat() };
   const value = keyShownAs(text) ?? (await valueOfWord(text).catch(() => undefined)) ?? text;
   const page = await look(value);
@@ -84,14 +109,19 @@ async function find(
 async function listJobs(
   inspector: EngineInspector,
   state: InspectedTimer['state'],
-  after: string,
-): Promise<Cells> {
-  const cells: Cells['cells'][number][] = [];
+  { after, limit = PAGE_ITEMS }: PageRequest,
+): Promise<Listing> {
+  const cells: Listing['cells'][number][] = [];
   for (let pages = 1; ; pages++) {
-    const { columns, next, ...page } = await listTimers(inspector, { after, limit: PAGE_ITEMS });
-    cells.push(...page.cells.filter((_, at) => (page.items[at] as InspectedTimer).state === state));
-    if (next === undefined || cells.length >= PAGE_ITEMS || pages === SEARCHED_PAGES)
-      return { columns, cells, next };
-    after = next;
+    let page = await listTimers(inspector, { after, limit: Math.max(limit, PAGE_ITEMS) });
+    const matches = () =>
+      page.items.flatMap((item, at) => ((item as InspectedTimer).state === state ? at : []));
+    // The cursor must point at the first job that does not fit.
+    const surplus = matches()[limit - cells.length];
+    if (surplus !== undefined) page = await listTimers(inspector, { after, limit: surplus });
+    cells.push(...matches().map((at) => page.cells[at]!));
+    if (page.next === undefined || cells.length >= limit || pages === SEARCHED_PAGES)
+      return { ...page, items: cells, cells };
+    after = page.next;
   }
 }
