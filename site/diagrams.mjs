@@ -13,7 +13,8 @@ export async function drawDiagrams(path, markdown) {
     });
     // As a string, because Vue refuses a style element in a template.
     const html = JSON.stringify(svg).replace(/[&"<>]/g, (char) => `&#${char.charCodeAt(0)};`);
-    const figure = `<figure class="diagram" v-html="${html}"></figure>`;
+    const width = /viewBox="\S+ \S+ ([\d.]+)/.exec(svg)?.[1];
+    const figure = `<figure class="diagram" style="--width: ${width}px" tabindex="0" v-html="${html}"></figure>`;
     markdown = markdown.replace(listing, () => figure);
   }
   return markdown;

@@ -2,6 +2,7 @@ import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 import { cachedHighlighting, literalBraces, repositoryLinks } from '../markdown.mjs';
 import { PAGES } from '../pages.mjs';
+import { miniSearch } from '../search.mjs';
 import { sidebar } from '../sidebar.mjs';
 
 export default defineConfig({
@@ -28,23 +29,7 @@ export default defineConfig({
     ],
     sidebar: sidebar(),
     outline: [2, 3],
-    search: {
-      provider: 'local',
-      options: {
-        miniSearch: {
-          searchOptions: {
-            combineWith: 'AND',
-            // The many short sections of the generated pages would hide the guides.
-            boostDocument: (id) =>
-              /\/(start|concepts|building|operating)\//.test(id)
-                ? 2
-                : /\/(api\/|CHANGELOG)/.test(id)
-                  ? 0.3
-                  : 1,
-          },
-        },
-      },
-    },
+    search: { provider: 'local', options: { miniSearch } },
   },
   // The search index is one chunk, which loads at the first search.
   vite: { build: { chunkSizeWarningLimit: 3000 } },

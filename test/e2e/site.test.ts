@@ -102,12 +102,31 @@ describeWith([browser], 'The site of the manual', function () {
     await page.locator('.VPDoc #coterie_e_plugin_reserved').waitFor();
   });
 
-  it('finds the guide to background jobs', async () => {
+  /** Each search begins on a new page, so that no result of an earlier one is left. */
+  async function firstResult(query: string): Promise<string | null> {
     await open('/');
     await page.getByRole('button', { name: 'Search' }).click();
-    await page.getByRole('searchbox').fill('background job');
-    await page.locator('.VPLocalSearchBox .result').first().click();
-    await page.waitForURL('/docs/building/recipes.html#background-jobs');
+    await page.getByRole('searchbox').fill(query);
+    const found = await page.locator('.VPLocalSearchBox .result').first().getAttribute('href');
+    await page.getByRole('searchbox').fill('');
+    await page.waitForFunction('!sessionStorage.getItem("vitepress:local-search-filter")');
+    return found;
+  }
+
+  it('lists an exact error code first, also if other codes or the guides contain its words', async () => {
+    for (const code of ['COTERIE_E_CLUSTER', 'COTERIE_E_BACKUP', 'coterie_e_argument'])
+      assert.equal(await firstResult(code), `/docs/reference/errors.html#${code.toLowerCase()}`);
+    assert.match((await firstResult('the key is wrong [COTERIE_E_CLUSTER]'))!, /#coterie_e_cluster$/);
+  });
+
+  it('answers a question with the guide, although that lacks some of its words', async () => {
+    for (const [question, answer] of [
+      ['background job', '/docs/building/recipes.html#background-jobs'],
+      ['how to run a background job', '/docs/building/recipes.html#background-jobs'],
+      ['How do I add a node?', '/docs/operating/operating.html#add-or-remove-a-node'],
+      ['how to upgrade without downtime', '/docs/operating/upgrading.html#upgrade-coterie'],
+    ] as const)
+      assert.equal(await firstResult(question), answer, question);
   });
 
   it('opens a folder without its slash, and has a page for an unknown path', async () => {
@@ -119,16 +138,20 @@ describeWith([browser], 'The site of the manual', function () {
     assert.match(await unknown.text(), /<title>404/);
   });
 
-  it('shows the whole of each diagram on a phone', async () => {
+  it('keeps the labels of diagrams readable on a phone, where a wide diagram scrolls', async () => {
     await page.setViewportSize(PHONE);
     for (const path of ['/', '/docs/concepts/concepts.html', '/docs/internals/transactions.html']) {
       await open(path);
-      const diagrams = await page.locator('.diagram > svg').all();
+      const diagrams = await page.locator('.diagram').all();
       assert.ok(diagrams.length > 0, path);
       for (const diagram of diagrams) {
-        const { x, width } = (await diagram.boundingBox())!;
-        assert.ok(x >= 0 && x + width <= PHONE.width, `${path} has a diagram of ${width} px`);
+        const label = (await diagram.locator('text').filter({ hasText: /\w/ }).first().boundingBox())!;
+        assert.ok(label.height >= 11, `${path} has a label of ${label.height} px`);
+        await diagram.evaluate((figure) => (figure.scrollLeft = figure.scrollWidth));
+        const { x, width } = (await diagram.locator('> svg').boundingBox())!;
+        assert.ok(x + width <= PHONE.width, `${path} has a diagram whose end cannot be seen`);
       }
+      assert.equal(await page.evaluate('document.documentElement.scrollWidth'), PHONE.width, path);
     }
   });
 
