@@ -375,6 +375,12 @@ describe('a value between an action and a service in its node', () => {
     assert.equal(list.length, 0);
   });
 
+  it('reaches the service as plain data if it is process.env', () => {
+    const list: unknown[] = [];
+    seenByChild(list)[0].push({ env: process.env });
+    assert.deepEqual(list, [{ env: { ...process.env } }]);
+  });
+
   it('reaches an action as a proxy if it is an instance, and as data if it is a subclass of a collection', () => {
     class Rows extends Array<number> {}
     assert.deepEqual(readValue(writeValue(inChild(Rows.of(1)))), [1]);

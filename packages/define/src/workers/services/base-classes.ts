@@ -83,10 +83,10 @@ export function baseClassOf(value: object): BaseClass {
   return BASE_CLASSES.find((base) => base.has(value))!;
 }
 
-/** Whether a copy of the object would lack its class. An error is copied nevertheless. */
+/** Whether a copy of the object would lack its class. An error is copied nevertheless, and `process.env` is data. */
 export function hasOwnClass(value: object): boolean {
   const className = classNameOf(value);
-  if (className === undefined || isError(value)) return false;
+  if (className === undefined || isError(value) || value === process.env) return false;
   const { name } = baseClassOf(value);
   return name === 'Object' || name !== className;
 }
