@@ -116,6 +116,26 @@ describe('the defaults of a schema', () => {
     assert.deepEqual(read(rows), { host: 'h' });
   });
 
+  const PAYMENT = { type: 'object', properties: { host: {}, card: { default: 'none' }, expires: {} } };
+  for (const rule of [
+    { not: { required: ['card', 'host'] } },
+    { oneOf: [{ required: ['card'] }, { required: ['host'] }] },
+    { dependentRequired: { card: ['expires'] } },
+    // oxlint-disable-next-line unicorn/no-thenable
+    { if: { required: ['card'] }, then: { required: ['expires'] } },
+    { maxProperties: 1 },
+  ])
+    it(`do not include an optional field that "${Object.keys(rule)[0]}" may forbid`, () =>
+      assert.deepEqual(read(table({ ...PAYMENT, ...rule })), { host: 'h' }));
+
+  it('include a field that such a rule does not name, or that is required', () => {
+    for (const rule of [
+      { dependentRequired: { expires: ['host'] } },
+      { dependentRequired: { card: ['host'] }, required: ['card'] },
+    ])
+      assert.deepEqual(read(table({ ...PAYMENT, ...rule })), { host: 'h', card: 'none' });
+  });
+
   it('leave no unhandled rejection if a refinement throws for a row that has only the default', async () => {
     const Link = z.object({ url: z.string().optional(), tags: z.array(z.string()).default([]) });
     const rejections: unknown[] = [];

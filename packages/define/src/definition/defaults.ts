@@ -13,6 +13,12 @@ import type { ArgumentSchema } from './spec.js';
 /** Stands for each item of an array. */
 const EACH = 0;
 
+/** The keywords of JSON Schema by which one field of an object can make the object invalid. */
+const RELATIONS = [
+  ...['not', 'if', 'then', 'else', 'allOf', 'anyOf', 'oneOf'],
+  ...['dependentRequired', 'dependentSchemas', 'dependencies'],
+];
+
 type Path = readonly (string | typeof EACH)[];
 
 export interface Default {
@@ -91,10 +97,18 @@ function defaultsIn(part: Described, path: Path): Found[] {
   return [
     ...(part.default !== undefined && typeof path.at(-1) === 'string' ? [{ path, part }] : []),
     ...Object.entries(fields).flatMap(([name, field]) =>
-      name === '__proto__' ? [] : defaultsIn(field, [...path, name]),
+      name === '__proto__' || mayConflict(part, name) ? [] : defaultsIn(field, [...path, name]),
     ),
     ...(item ? defaultsIn(item, [...path, EACH]) : []),
   ];
+}
+
+/** Whether an object that is valid without this field may be invalid with it. */
+function mayConflict(part: Described, name: string): boolean {
+  const { properties, required, maxProperties, ...rest } = part as Record<string, unknown>;
+  if (properties === undefined || (Array.isArray(required) && required.includes(name))) return false;
+  const relations = JSON.stringify(RELATIONS.map((keyword) => rest[keyword]));
+  return maxProperties !== undefined || relations.includes(JSON.stringify(name));
 }
 
 /** A default need not obey the rules of its own field, but a stored value must. */
