@@ -211,6 +211,15 @@ describe('An object that a command passes to "set"', () => {
     assert.throws(() => run(work), /share an object .* pass a copy/);
   });
 
+  it('fails the command if it is a row that changes before its second key is read', () => {
+    run((rows) => rows.set('a', { count: 0 }));
+    const work = (rows: Any): void => {
+      rows.set('history', rows.get('a')).get('a').count++;
+      rows.get('history');
+    };
+    assert.throws(() => run(work), /share an object .* pass a copy/);
+  });
+
   it('may be a template without nested objects, which the command goes on to read', () => {
     const template = { credit: 10 };
     const used = run((rows) => {

@@ -27,7 +27,7 @@ export class Ownership {
   readonly owners = new Map<object, HeldRow>();
   readonly borrowed = new Map<object, Content>();
   readonly originals: Original[] = [];
-  /** The calls of `set` after which `get` has returned an object that another row may have too. */
+  /** The calls of `set` after which `get` has returned an object that another row may have too, or may have changed. */
   readonly stillShared = new Set<Given>();
   /** How many calls of `set` have been noted. */
   noted = 0;
@@ -75,6 +75,8 @@ export class Ownership {
         if (this.borrowed.has(part)) this.returned.set(part, separated);
         result = part;
       } else {
+        // The copy would hide that a change has already reached both rows.
+        if (this.shared.has(part) && given.encoded !== row.encoded) this.stillShared.add(given);
         this.originals.push({ part, content, row, place, source: this.sourceOf(part, given) });
         result = copyWith(part, content.map(visit));
       }
