@@ -339,7 +339,7 @@ export const MUTATED = {
   'packages/define/src/workers/services/copying.ts': ['action-process'],
   'packages/define/src/definition/schemas.ts#argumentCheck,resultCheck': ['call-guards'],
   'packages/define/src/handlers/explain.ts#explain': ['call-guards'],
-  'packages/define/src/workers/node-flags.ts#inheritedFlags': ['call-guards'],
+  'packages/define/src/workers/node-flags.ts#selected,isHarmless,nodeOptions': ['call-guards', 'node-flags'],
   'packages/define/src/ring/state/state-replica.ts#admitsEffect': ['side-effects'],
   'packages/define/src/ring/peers.ts#allRefuseEffects': ['side-effects'],
   'packages/define/src/definition/version.ts#handlers': ['call-guards'],
