@@ -12,7 +12,7 @@ import { toRowJson } from './row-json.js';
 
 /** A transaction of this size holds the ring for some milliseconds. */
 const BATCH_ROWS = 500;
-const BATCH_CHARS = 48 * 1024;
+const BATCH_CHARS = 160 * 1024;
 const DOUBLED_ESCAPE = /\\\\(?:[bfnrt/]|u[\da-f]{4}|\\\\)/g;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
