@@ -40,7 +40,7 @@ function linkIn(runDir: string, node: string): string {
   if (runDir.includes(':')) throw new Error(`PATH cannot contain ${runDir}, because of its colon`);
   checkWriters(runDir);
   const folder = join(runDir, FOLDER);
-  mkdirSync(folder, { recursive: true, mode: 0o755 });
+  if (!existsSync(folder)) mkdirSync(folder, 0o755);
   // Whatever the umask, the programs of other users must enter it.
   chmodSync(folder, 0o755);
   // A program that has outlived the previous daemon may be using the link.
