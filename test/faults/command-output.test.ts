@@ -86,6 +86,8 @@ describeWith([root, program('setpriv')], 'commands on a full disk', function () 
     'coterie backup file',
     'coterie report file',
     'coterie keygen file',
+    'coterie generate engine shop --yes',
+    'create-coterie engine shop --yes',
   ])
     it(`ends "${line}" with one error, and leaves no file`, async () => {
       disk.fill();
@@ -96,14 +98,6 @@ describeWith([root, program('setpriv')], 'commands on a full disk', function () 
         [code, entries.flatMap((entry) => (entry.isFile() ? entry.name : []))],
         [1, ['ballast']],
       );
-    });
-
-  for (const line of ['coterie generate engine shop --yes', 'create-coterie engine shop --yes'])
-    it(`ends "${line}" with one error`, async () => {
-      disk.fill();
-      const [code, errors] = await run(line);
-      assert.match(errors, ONE_ERROR);
-      assert.equal(code, 1);
     });
 
   it('keeps the package.json that "coterie generate manifest" cannot update', async () => {

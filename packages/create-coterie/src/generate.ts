@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
@@ -56,14 +56,23 @@ export function generate(choices: Choices, from: string): Generated {
     );
   }
   if (!choices.dryRun) {
+    const created: string[] = [];
     const write = (path: string, content: string | Buffer): void => {
       makeFolderSync(dirname(join(directory, path)));
       // Files that have appeared in the meantime are not overwritten.
-      writeFileSync(join(directory, path), content, { flag: 'wx' });
+      writeFileSync(join(directory, path), '', { flag: 'wx' });
+      created.push(join(directory, path));
+      writeFileSync(join(directory, path), content);
     };
-    for (const { path, text } of files) write(path, text);
-    for (const [path, local] of tarballs) write(path, pack(local));
-    if (encrypt) writeKey(join(directory, KEY));
+    try {
+      for (const { path, text } of files) write(path, text);
+      for (const [path, local] of tarballs) write(path, pack(local));
+      if (encrypt) writeKey(join(directory, KEY));
+    } catch (error) {
+      // Half a project, as a full disk leaves it, would look complete and make a second attempt fail.
+      for (const path of created) rmSync(path, { force: true });
+      throw error;
+    }
     if (isShared || manager.name !== 'npm') pinOwnPackages(workspaceOf(directory), manager);
   }
   return { project, files: paths, next: next(choices, project, manager.name, root) };
