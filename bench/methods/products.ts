@@ -37,9 +37,9 @@ export function withDaemon(isHttp: boolean, work: (product: Product) => Promise<
     const post = async (name: string, ...args: unknown[]): Promise<unknown> => {
       for (;;) {
         const [status, body] = await new Promise<[number, string]>((resolve, reject) =>
-          request(`${deployment.url(1)}/${NAME}/${name}`, options, (response) =>
-            text(response).then((all) => resolve([response.statusCode!, all]), reject),
-          )
+          request(`${deployment.url(1)}/${NAME}/${name}`, options, (response) => {
+            text(response).then((all) => resolve([response.statusCode!, all]), reject);
+          })
             .on('error', reject)
             .end(JSON.stringify(args)),
         );
