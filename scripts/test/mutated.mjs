@@ -318,7 +318,10 @@ export const MUTATED = {
   'packages/define/src/handlers/open-table.ts': ['row-values', 'stored-table', 'row-rules'],
   'packages/define/src/wire/leaf.ts': ['flat'],
   'packages/define/src/wire/conditions.ts': ['search'],
-  'packages/define/src/handlers/key-range.ts#optionsOf,intervalOf,cursorOver,isGiven': ['range-guards'],
+  'packages/define/src/handlers/key-range.ts#optionsOf,intervalOf,piecesOf,countIn,cursorOver,isGiven': [
+    'range-guards',
+    'counting.long',
+  ],
   'packages/define/src/definition/table-schema.ts#schemasOf,isStored,indexOf,declare': ['table-guards'],
   'packages/define/src/definition/table.ts#table,builderOf': ['table-guards'],
   'packages/define/src/handlers/rows.ts#upgradeRow': ['table-guards'],
@@ -416,6 +419,24 @@ export const MUTATED = {
   'packages/engine-confdb/src/unowned.ts': ['unowned'],
   'packages/web/src/default-prefix.ts': ['rate-limit'],
   'packages/web/src/call-window.ts': ['keyv'],
+  // Counts, partial rows and passes over a table
+  'packages/define/src/storage/write-set.ts#count': ['counting.long'],
+  'packages/define/src/storage/snapshot.ts#count': ['counting.long'],
+  'packages/define/src/storage/memory/page-reader.ts#count': ['counting.long'],
+  'packages/define/src/handlers/partial-rows.ts': ['partial-rows.long'],
+  'packages/define/src/handlers/same-data.ts': ['same-data'],
+  'packages/define/src/ring/tables/backfills.ts#visitSlice': ['table-passes'],
+  'packages/store-leveldb/src/memtables.ts': ['memtables'],
+  // The bodies and the operators of HTTP calls
+  'packages/http/src/call-request.ts#readBody,awaitBody': ['call-path'],
+  'packages/http/src/shared-client.ts#viewFor': ['call-path'],
+  // The files that commands and programs use
+  'packages/engine-admin/src/cli/cluster/installation.ts#installationOf,mustRunProject': ['installation'],
+  'packages/engine-sam/src/daemon/search-path.ts#checkWriters': ['search-path'],
+  'packages/config/src/labels.ts': ['proxmox'],
+  'packages/create-coterie/src/install/local-dependencies.ts#find,isShipped,withPeers': [
+    'local-dependencies',
+  ],
   // The repair of packet loss
   'packages/totem/src/ring/loss-repair.ts': ['loss-repair-boundaries'],
 };
