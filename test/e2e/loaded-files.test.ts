@@ -79,12 +79,12 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
       await member.close();
     })`;
     run('member', '-e', code);
-    check('member', { files: 110, kilobytes: 3200 }, 1);
+    check('member', { files: 110, kilobytes: 3250 }, 1);
   });
 
   it('are bundles for all commands', () => {
     run('help', 'bin/coterie.js', '--help');
-    check('help', { files: 275, kilobytes: 2900, without: /\/node_modules\/@oclif\/core\/lib\// });
+    check('help', { files: 285, kilobytes: 2950, without: /\/node_modules\/@oclif\/core\/lib\// });
   });
 
   it('are few for a daemon, and for coterie status', async () => {

@@ -2,7 +2,8 @@ import { attempt, CoterieError, type TraceContext } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
 import type { Identity } from '../definition/identity.js';
 import { inProgramRealm } from '../wire/prototype.js';
-import { parseValue, readValue } from '../wire/values.js';
+import { parseAnswer } from '../wire/dated-json.js';
+import { readValue } from '../wire/values.js';
 import { decodeAnswer, encodeContext, type Failure } from '../wire/index.js';
 
 /** The options that a client's `withOptions` method accepts. */
@@ -138,8 +139,7 @@ export class Calls {
     try {
       const answer = decodeAnswer(line);
       // The node has checked the answer before writing it.
-      if (answer.kind === 'value')
-        return call.resolve(answer.value === '' ? undefined : parseValue(answer.value));
+      if (answer.kind === 'value') return call.resolve(parseAnswer(answer.value));
       const { failure } = answer;
       reject(call, errorOf(failure), failure.kind !== 'INVALID' && failure.rolledBack !== true);
     } catch (cause) {

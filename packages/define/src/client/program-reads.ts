@@ -72,7 +72,7 @@ export class ProgramReads implements LocalReads {
     const job: Job = {
       line,
       limitMs: version.queryTimeouts.get(name) ?? handlerLimitMs(version),
-      mode: 'plain',
+      mode: 'own',
       done: (evaluation) => {
         const { outcome, mustWait = false } = evaluation;
         if (outcome === undefined && !mustWait && evaluation !== TO_THE_NODE) this.bound.add(name);
@@ -81,7 +81,7 @@ export class ProgramReads implements LocalReads {
     };
     if (isInline) {
       const began = performance.now();
-      const evaluation = this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE);
+      const evaluation = this.inline((runner) => runner.evaluate(line, 'own'), TO_THE_NODE);
       this.tallies.add(name, hasFailed(evaluation), performance.now() - began);
       return job.done(evaluation);
     }

@@ -34,9 +34,10 @@ export interface Evaluation {
 
 /**
  * A `plain` query stops at a key with an unsafe write. One that has `waited` for those writes reads on. So does a
- * `watched` one, which notes its keys, and runs again when they change.
+ * `watched` one, which notes its keys, and runs again when they change. An `own` query is a plain one whose answer stays in
+ * the caller's program.
  */
-export type ReadMode = 'plain' | 'waited' | 'watched';
+export type ReadMode = 'plain' | 'own' | 'waited' | 'watched';
 
 /** A query on its way to a thread. */
 export interface Job {

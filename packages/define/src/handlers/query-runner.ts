@@ -9,6 +9,7 @@ import { isOutdated, readCatalog, type Catalog } from '../definition/catalog.js'
 import { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
+import { writeOwnAnswer } from '../wire/dated-json.js';
 import { success } from '../wire/index.js';
 import { checkValue, writeQuickly } from '../wire/values.js';
 import type { Version } from '../definition/version.js';
@@ -72,16 +73,17 @@ export class QueryRunner {
   /** @param before throws to fail the query */
   evaluate(line: string, mode: ReadMode, before?: () => void): Evaluation {
     const { runtime } = this;
-    if (mode === 'plain' && this.unsafeKeys === ALL_KEYS) return MUST_WAIT;
-    const guard = mode === 'plain' ? this.guard() : undefined;
+    const isGuarded = mode === 'plain' || mode === 'own';
+    if (isGuarded && this.unsafeKeys === ALL_KEYS) return MUST_WAIT;
+    const guard = isGuarded ? this.guard() : undefined;
     const read = mode === 'watched' ? new ReadSet(this.snapshot) : undefined;
     const transaction = this.begin(guard ?? read ?? this.snapshot);
     let answer: string;
     try {
       before?.();
       const invocation = resolve(line, runtime.version, 'query', 'lossless');
-      answer =
-        typeof invocation === 'string' ? invocation : success(writeQuickly(runtime.result(invocation)));
+      const write = mode === 'own' ? writeOwnAnswer : writeQuickly;
+      answer = typeof invocation === 'string' ? invocation : success(write(runtime.result(invocation)));
     } catch (error) {
       if (transaction.blocked === undefined && !this.needsNode && guard?.hasRefused !== true)
         runtime.environment.threw(`query ${queryName(line)}`, error, !isConcealedBug(line, error));

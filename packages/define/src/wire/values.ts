@@ -33,7 +33,7 @@ export function readState(text: string, maxBytes = Infinity): unknown {
 }
 
 /** Marks a value that JSON holds exactly. That is true of most values, and JSON is much faster. */
-const PLAIN = 'j';
+export const PLAIN = 'j';
 
 /** Arguments, an answer or an event, as one line of text. @throws Error unless it is plain data within the limits */
 export function writeValue(value: unknown): string {
