@@ -135,15 +135,18 @@ export class Gateway {
     );
   }
 
-  close(): Promise<void> {
+  /** @param hasNodeLeft if true, the calls in flight fail at once, because no answer can arrive any more */
+  close(hasNodeLeft = false): Promise<void> {
     this.stopReporting();
     return (this.closing ??= (async () => {
       const all = (await Promise.allSettled(this.served.values())).flatMap((each) =>
         each.status === 'fulfilled' ? each.value : [],
       );
       for (const { streams } of all) streams.close();
+      const disconnect = (): Promise<unknown> => Promise.all(all.map(({ engine }) => engine.close()));
+      if (hasNodeLeft) await disconnect();
       if (this.usage.of('calls') > 0) await new Promise<void>((resolve) => (this.idle = resolve));
-      await Promise.all(all.map(({ engine }) => engine.close()));
+      if (!hasNodeLeft) await disconnect();
     })());
   }
 

@@ -70,6 +70,9 @@ function fullProblemOf(error: unknown): Problem {
     return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };
   }
   if (code === 'COTERIE_E_CALL_UNAVAILABLE') return { status: 503, code: UNAVAILABLE, ...problem };
+  // Only a server that stops closes its clients, so the call is not to blame.
+  if (code === 'COTERIE_E_CLIENT_CLOSED')
+    return { status: effect ? 504 : 503, code: UNAVAILABLE, ...problem, detail: stopping().message };
   return { status: effect ? 504 : 503, code: UNAVAILABLE, ...problem, suspect: true };
 }
 

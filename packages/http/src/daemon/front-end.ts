@@ -14,11 +14,13 @@ import {
   type Timer,
 } from '@coterie/sdk';
 import { checkFiles } from './file-check.js';
-import type { Section, ServerData, ServerNote } from './settings.js';
+import type { Section, ServerData, ServerNote, StopOrder } from './settings.js';
 
 const RETRY_MS = 10_000;
-/** How long a stopping server waits for the calls in flight. */
-const STOP_TIMEOUT_MS = 2000;
+/** How long a reload waits for the calls in flight. */
+const RELOAD_TIMEOUT_MS = 2000;
+/** How long a stop waits for requests that are still arriving. The executive abandons a front-end after two seconds. */
+const STOP_TIMEOUT_MS = 1000;
 /**
  * `/readyz` reads this key. `Owner.setUnready` would also hold up the commands that repair a cluster, such as
  * `coterie cluster remove`, which do not need HTTP.
@@ -130,8 +132,13 @@ export class HttpFrontEnd implements FrontEnd {
     for (const about of ['keys', 'certificate', 'credentials'])
       reportProblem(this.database, 'http', about, undefined);
     if (thread === undefined || thread.threadId === -1) return;
-    const late = setTimeout(() => void thread.terminate(), STOP_TIMEOUT_MS);
-    await new Promise((resolve) => thread.once('exit', resolve).postMessage('stop'));
+    // The executive disconnects its clients before it stops the front-ends.
+    const order: StopOrder = { hasNodeLeft: this.stopped };
+    const late = setTimeout(
+      () => void thread.terminate(),
+      this.stopped ? STOP_TIMEOUT_MS : RELOAD_TIMEOUT_MS,
+    );
+    await new Promise((resolve) => thread.once('exit', resolve).postMessage(order));
     clearTimeout(late);
   }
 }

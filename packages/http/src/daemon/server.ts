@@ -16,7 +16,7 @@ import { HEADER_SIZE, REQUEST_TIME, batched, connectionLimit } from '../refusals
 import type { EngineAddress } from '../served-engine.js';
 import { expiryProblem } from './certificate.js';
 import { readFiles, secretsOf } from './credentials.js';
-import type { ServerData, ServerNote } from './settings.js';
+import type { ServerData, ServerNote, StopOrder } from './settings.js';
 
 // An import would load all of undici.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -79,9 +79,11 @@ reportFaults(secrets.warnings);
 checkGrants(secrets.tokens);
 setInterval(() => void reread().then(checkExpiry), REREAD_MS);
 
-await once(parentPort!, 'message');
+const [{ hasNodeLeft }] = (await once(parentPort!, 'message')) as [StopOrder];
 server.close();
-await gateway.close();
+await gateway.close(hasNodeLeft);
+// The responses to the last calls have yet to be written.
+await new Promise(setImmediate);
 process.exit();
 
 function reportLimit(this: Socket, { code }: NodeJS.ErrnoException): void {

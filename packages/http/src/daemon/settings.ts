@@ -36,3 +36,9 @@ export type ServerNote =
       readonly about: 'keys' | 'certificate' | 'credentials';
       readonly problem: Problem | undefined;
     };
+
+/** The only message that the server's thread receives. */
+export interface StopOrder {
+  /** False for a reload, during which the node still answers the calls in flight. */
+  readonly hasNodeLeft: boolean;
+}
