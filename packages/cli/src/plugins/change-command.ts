@@ -11,7 +11,7 @@ import { runsProject, startConfigurations } from '../doctor/configuration-file.j
 import { usage } from '../usage.js';
 import type { InstalledProblem } from './installed.js';
 import { checkPackageJson } from './package-json.js';
-import { showProblems } from './problems.js';
+import { explainRemoval, showProblems } from './problems.js';
 import { pluginProject, projectFlag } from './project.js';
 import { probePlugins, testDaemon, type Probed } from './start-check.js';
 
@@ -73,7 +73,7 @@ export abstract class ChangeCommand extends Command {
     files: readonly string[],
     print: (line: string) => void,
   ): boolean {
-    showProblems(problems, print);
+    showProblems(problems.map(explainRemoval), print);
     if (hasError(problems))
       return this.isRepair && hasError(probePlugins(before).problems) && this.warnOfErrors();
     return files.every((file) => this.startsWith(file, before, after, print));

@@ -99,7 +99,10 @@ describe('Plugins that depend on tarballs, with', function () {
       add(pack(home, 'prices', '3.0.0', { tax: '3.0.0' })),
       /is no tarball of that package/,
     );
-    await assert.rejects(type('coterie plugins remove @private/tax'), /COTERIE_E_CHANGE_REFUSED/);
+    await assert.rejects(
+      type('coterie plugins remove @private/tax'),
+      /error: @private\/prices depends on @private\/tax, which this change removes[^]*COTERIE_E_CHANGE_REFUSED/,
+    );
     assert.deepEqual(running(), ['prices@1', 'tax@2']);
   });
 
