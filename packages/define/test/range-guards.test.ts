@@ -28,6 +28,9 @@ describe('A range of rows', () => {
           () => rows.count(wrong as never),
           /a range is an object with gt, gte, lt, lte, prefix$/,
         );
+      assert.throws(() => rows.count({ gt: 1, prefx: 'a' } as never), /unknown option "prefx": a range/);
+      assert.throws(() => [...rows.values({ field: ['a'] } as never)], /unknown option "field": .* fields$/);
+      assert.throws(() => rows.count({ ['x'.repeat(1000)]: 1 } as never), /unknown option "x{60}":/);
       for (const prefix of [null, undefined])
         assert.throws(() => rows.count({ prefix } as never), /omit "prefix"/);
       assert.throws(() => [...rows.keys({ limit: 'all' as never })], /limit of a range is not a number/);

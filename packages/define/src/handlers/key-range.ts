@@ -12,6 +12,8 @@ const KEYS = [...BOUNDS, 'reverse', 'limit'];
 const RANGE = [...KEYS, 'fields'];
 const OPTIONS = { bounds: BOUNDS, keys: KEYS, range: RANGE, page: [...RANGE, 'after'] };
 const DEFAULT_PAGE_ROWS = 50;
+/** A handler may pass on a range that comes from its caller. */
+const MAX_SHOWN_CHARS = 60;
 
 /** The options that a handler has passed. `partial-rows.ts` checks the fields. */
 export type GivenRange = PageRange<unknown> & { readonly fields?: unknown };
@@ -47,8 +49,12 @@ export function optionsOf<R extends object>(
 ): Partial<R> {
   if (range === undefined || range === null) return {};
   const known = OPTIONS[kind];
-  if (typeof range !== 'object' || Object.keys(range).some((key) => !known.includes(key)))
-    throw new TypeError(`a range is an object with ${known.join(', ')}`);
+  if (typeof range !== 'object') throw new TypeError(`a range is an object with ${known.join(', ')}`);
+  const unknown = Object.keys(range).find((key) => !known.includes(key));
+  if (unknown !== undefined)
+    throw new TypeError(
+      `unknown option ${JSON.stringify(unknown.slice(0, MAX_SHOWN_CHARS))}: a range is an object with ${known.join(', ')}`,
+    );
   // A prefix often selects a tenant, so a user who lacks that claim must not receive the rows of all tenants.
   if ('prefix' in range && !isGiven(range.prefix))
     throw new TypeError(
