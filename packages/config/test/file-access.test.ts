@@ -24,6 +24,8 @@ describe('Among the files of a configuration', () => {
 
   describe('the key file', () => {
     it('counts as exposed only if other users may read it', () => {
+      assert.equal(readKeyFile(write('key', 'abc', 0o644)).readableByOthers, false);
+      fs.chmodSync(folder, 0o755);
       const exposed = [0o600, 0o640, 0o673, 0o604].map(
         (mode) => readKeyFile(write('key', 'abc', mode)).readableByOthers,
       );
@@ -202,10 +204,18 @@ describe('Among the files of a configuration', () => {
       (await read(more)).problems.map(({ code }) => code.replace(/^COTERIE_(.)_CONFIG_/, '$1 '));
 
     it('gets a warning for its secrets only if other users may read it', async () => {
+      fs.chmodSync(folder, 0o755);
       for (const mode of [0o600, 0o640, 0o673, 0o604]) {
         write('corosync.conf', `${TEXT}pg {\npassword: hunter2\n}\n`, mode);
         assert.deepEqual(await codesOf(), mode === 0o604 ? ['W SECRET_EXPOSED'] : []);
       }
+    });
+
+    it('gets no such warning in a private folder, unless it has a second hard link', async () => {
+      const file = write('corosync.conf', `${TEXT}pg {\npassword: hunter2\n}\n`, 0o644);
+      assert.deepEqual(await codesOf(), []);
+      fs.linkSync(file, join(folder, 'link'));
+      assert.deepEqual(await codesOf(), ['W SECRET_EXPOSED']);
     });
 
     it('is an error with its cause if it cannot be read', async () => {
@@ -260,6 +270,7 @@ describe('Among the files of a configuration', () => {
     });
 
     it('is not blamed for the section of a plugin that an error may have hidden', async () => {
+      fs.chmodSync(folder, 0o755);
       write('corosync.conf', `${TEXT}shop {\na: 1\n}\npg {\npassword: hunter2\n}\n`, 0o604);
       assert.deepEqual(await codesOf(), ['W UNOWNED', 'W SECRET_EXPOSED']);
       assert.deepEqual(await codesOf({ plan: { isIncomplete: true } }), ['W SECRET_EXPOSED']);

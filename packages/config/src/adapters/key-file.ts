@@ -1,6 +1,7 @@
 import { closeSync, constants, existsSync, fstatSync, openSync, readSync } from 'node:fs';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { KeyFile } from '../configuration.js';
+import { isReadableByOthers } from './exposure.js';
 
 /** The key has at most this many bytes, as in corosync (TOTEM_PRIVATE_KEY_LEN_MAX). */
 const MAX_KEY_BYTES = 4096;
@@ -13,12 +14,12 @@ export function readKeyFile(file: string): KeyFile {
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, FLAGS);
-    const { mode } = fstatSync(descriptor, SPECIAL_FILE);
+    const status = fstatSync(descriptor, SPECIAL_FILE);
     const length = readSync(descriptor, room, 0, MAX_KEY_BYTES, 0);
     return {
       file,
       bytes: new Uint8Array(room.subarray(0, length)),
-      readableByOthers: (mode & 0o004n) !== 0n,
+      readableByOthers: isReadableByOthers(file, status),
     };
   } catch (error) {
     return {

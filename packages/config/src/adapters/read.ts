@@ -9,6 +9,7 @@ import { declarationsOf, type Installed } from '../installed.js';
 import { keyFileOf } from '../key.js';
 import { loadConfiguration } from '../load.js';
 import { namesToResolve } from '../names-to-resolve.js';
+import { isReadableByOthers } from './exposure.js';
 import { type HostOptions, readHost } from './host.js';
 import { readKeyFile } from './key-file.js';
 import { settingSources } from './setting-sources.js';
@@ -96,7 +97,7 @@ function isOfProxmox(folder: string): boolean {
 
 function readSource(file: string): SourceFile {
   try {
-    const readableByOthers = (statSync(file, SPECIAL_FILE).mode & 0o004n) !== 0n;
+    const readableByOthers = isReadableByOthers(file, statSync(file, SPECIAL_FILE));
     return { file, ...textOf(readFileSync(file)), readableByOthers };
   } catch (cause) {
     throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${file}: ${(cause as Error).message}`, {

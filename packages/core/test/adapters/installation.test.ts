@@ -47,6 +47,7 @@ describe('what a daemon reads at its place', () => {
     writeFileSync(keyfile, Buffer.alloc(5000, 7), { mode: 0o600 });
     assert.deepEqual(await read(), [4096]);
     chmodSync(keyfile, 0o644);
+    chmodSync(folder, 0o755);
     assert.deepEqual(await read(), [4096, 'COTERIE_W_CONFIG_KEY_EXPOSED']);
     rmSync(keyfile);
     mkdirSync(keyfile);
