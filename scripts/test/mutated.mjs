@@ -426,6 +426,9 @@ export const MUTATED = {
   'packages/define/src/handlers/partial-rows.ts': ['partial-rows.long'],
   'packages/define/src/handlers/same-data.ts': ['same-data'],
   'packages/define/src/ring/tables/backfills.ts#visitSlice': ['table-passes'],
+  'packages/store-leveldb/src/file-check.ts#filesMatch,names': ['file-check', 'database'],
+  'packages/define/src/wire/dated-json.ts': ['dated-json'],
+  'packages/config/src/adapters/exposure.ts': ['file-access'],
   'packages/store-leveldb/src/memtables.ts': ['memtables'],
   // The bodies and the operators of HTTP calls
   'packages/http/src/call-request.ts#readBody,awaitBody': ['call-path'],

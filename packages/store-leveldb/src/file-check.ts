@@ -43,7 +43,7 @@ export class FileCheck {
     return this.check(true);
   }
 
-  /** A compaction may delete a file between its listing and its stat, so only a repeated finding counts. */
+  /** LevelDB may replace its log between the listing and the stat, so only a repeated finding counts. */
   private check(written: boolean): boolean {
     for (let attempt = 0; attempt < 3; attempt++) {
       if (this.matches(written)) return true;
@@ -68,16 +68,26 @@ export class FileCheck {
 
   private filesMatch(): boolean {
     const files = new Map<string, Stats>();
-    for (const name of [...this.metadata, ...this.tables()]) {
+    const missing = new Set<string>();
+    for (const name of this.names()) {
       const stats = this.stat(name);
-      if (stats === undefined) return false;
+      if (stats === undefined) {
+        missing.add(name);
+        continue;
+      }
       const known = this.files.get(name) ?? stats;
       if (stats.ino !== known.ino || stats.size < known.size) return false;
       if (!name.startsWith('MANIFEST') && stats.mtimeMs !== known.mtimeMs) return false;
       files.set(name, stats);
     }
+    // Compactions may have deleted tables since they were listed. LevelDB removes those from its list first.
+    if (missing.size > 0 && this.names().some((name) => missing.has(name))) return false;
     this.files = files;
     return true;
+  }
+
+  private names(): string[] {
+    return [...this.metadata, ...this.tables()];
   }
 
   /** The log grows with each write and at no other time, until one with a higher number follows it. */
