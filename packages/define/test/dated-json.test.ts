@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { table, type ReadonlyEngineTable } from '../dist/index.js';
+import { versionOf } from '../dist/definition/version.js';
+import { MUST_WAIT } from '../dist/handlers/query-job.js';
+import { QueryRunner } from '../dist/handlers/query-runner.js';
+import { remoteEnvironment } from '../dist/handlers/remote-environment.js';
+import { ALL_KEYS } from '../dist/handlers/unsafe-keys.js';
+import { encodeKey } from '../dist/storage/keys.js';
+import { Arena } from '../dist/storage/memory/arena.js';
 import { parseAnswer, writeOwnAnswer } from '../dist/wire/dated-json.js';
 import { MAX_VALUE_BYTES, parseValue, writeQuickly, writeUnshared } from '../dist/wire/values.js';
 import { jsonLeaf, nested, rareLeaf, typedLeaf } from './stored-values.js';
@@ -39,5 +47,27 @@ describe("The answer to a program's own query", () => {
     const fitting = Math.floor(MAX_VALUE_BYTES / 3) - 20;
     assert.deepEqual(parseAnswer(writeOwnAnswer(of(fitting))), of(fitting));
     assert.throws(() => writeOwnAnswer(of(fitting + 21)), /more than 1000000 bytes/);
+  });
+
+  it('has the marks only for that program, and waits for the writes that are not safe yet', () => {
+    const spec = {
+      name: 'dates',
+      tables: { rows: table<number>() },
+      commands: {},
+      queries: { get: ({ rows }: { rows: ReadonlyEngineTable<number> }) => [rows.has('a'), new Date(5)] },
+    };
+    const runner = new QueryRunner(
+      versionOf(spec as never, undefined),
+      remoteEnvironment(() => assert.fail('a report')),
+    );
+    const evaluate = (mode: 'own' | 'plain', unsafeKeys: string): unknown => {
+      runner.open({ arena: new Arena(), root: 0, now: 0, unsafeKeys, section: {} });
+      return runner.evaluate('j["get"]', mode);
+    };
+    const answered = (answer: string): unknown => ({ outcome: { kind: 'answered', answer } });
+    assert.deepEqual(evaluate('plain', ''), answered('=[[1,2],false,["Leaf",3],"D5"]'));
+    assert.deepEqual(evaluate('own', `rrows/${encodeKey('b')}\n`), answered('=dj[false,{"":5}]'));
+    for (const keys of [`rrows/${encodeKey('a')}\n`, ALL_KEYS])
+      assert.equal(evaluate('own', keys), MUST_WAIT);
   });
 });

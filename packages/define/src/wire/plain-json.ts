@@ -3,10 +3,13 @@ import { isUint8Array } from 'node:util/types';
 /* Values as programs in other languages write and read them. */
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-const MAYBE_INEXACT = /\d{16}|[eE]\+?\d{3}/;
+/** A pattern that begins with one class of characters skips other text fastest. */
+const MAYBE_INEXACT = /\d(?:\d{15}|[eE]\+?\d{3})/;
 const MAYBE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 /** `toPrecision` goes no further. */
 const MAX_DIGITS = 100;
+/** A deeper value may be cyclic. */
+const MAX_SEARCHED_DEPTH = 20;
 
 /**
  * Parses JSON as `JSON.parse` does, but rejects numbers that a JavaScript number cannot represent.
@@ -51,7 +54,21 @@ function significantDigits(number: string): string {
  * an array, a bigint becomes a string, and bytes become a base64 string. A top-level `undefined` becomes `null`.
  */
 export function toPlainJson(value: unknown): string {
-  return JSON.stringify(value ?? null, replace);
+  // A replacer makes `JSON.stringify` several times slower.
+  return JSON.stringify(value ?? null, mayNeedReplacer(value, 0) ? replace : undefined);
+}
+
+function mayNeedReplacer(value: unknown, depth: number): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value === 'bigint';
+  const prototype = Reflect.getPrototypeOf(value);
+  if (prototype === Date.prototype) return false;
+  if (depth > MAX_SEARCHED_DEPTH || 'toJSON' in value) return true;
+  if (prototype === Array.prototype)
+    return (value as unknown[]).some((item) => mayNeedReplacer(item, depth + 1));
+  if (prototype !== Object.prototype) return true;
+  for (const name in value)
+    if (mayNeedReplacer((value as Record<string, unknown>)[name], depth + 1)) return true;
+  return false;
 }
 
 function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
