@@ -45,7 +45,7 @@ export function withDaemon(isHttp: boolean, work: (product: Product) => Promise<
         );
         if (status < 300) return body === '' ? undefined : JSON.parse(body);
         // A query times out if it waits too long for a large table to be cleared.
-        assert.ok(name === 'size' && status === 504, body);
+        assert.ok(name === 'size' && status === 503, body);
       }
     };
     return work({

@@ -159,7 +159,7 @@ export interface TableIndex<Row, K, Value, Lookup = Value> {
    * `gt` cannot do.
    */
   page(range?: IndexRange<PageRange<Value>, Lookup>): TablePage<K, Row>;
-  /** Counts the rows in a range. The method visits every index entry in the range, but does not read the rows. */
+  /** Counts the rows in a range. The method adds up the sizes of the index's pages, and does not read the rows. */
   count(bounds?: IndexRange<KeyBounds<Value>, Lookup>): number;
 }
 
@@ -195,7 +195,7 @@ interface TableReads<Row, K, Indexes> extends Iterable<[K, Row]> {
    * is written to in between.
    */
   page(range?: PageRange<K>): TablePage<K, Row>;
-  /** Counts the rows in a range. If you pass bounds, the method has to visit every key in the range. */
+  /** Counts the rows in a range. If you pass bounds, the method adds up the sizes of the pages in the range. */
   count(bounds?: KeyBounds<K>): number;
   forEach(visit: (row: Row, key: K) => void): void;
   /**
