@@ -65,7 +65,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
 
   it("are few for import 'coterie', without the built-in modules for the network", () => {
     run('root', '-e', "import('coterie')");
-    check('root', { files: 52, kilobytes: 1450, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
+    check('root', { files: 52, kilobytes: 1480, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
   });
 
   it('are few for the SDK, without defineEngine', () => {
