@@ -18,15 +18,17 @@ export default class RemovePlugins extends ChangeCommand {
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(RemovePlugins);
     const names = argv as string[];
-    const before = await enginesOf(flags.project);
+    // The change may move this command's own modules, so the project can be read only before it.
+    const { found } = await planOf(pluginProject(flags.project));
     const remaining = await this.change(flags, (folder, options) => removePlugins(folder, names, options));
     const warn = (text: string): void => this.log(paint.warn(`warning: ${text}`));
     for (const { packageName } of remaining)
       if (names.includes(packageName))
         warn(`${packageName} still runs, because another plugin depends on it`);
     // No manifest says whether its engine is replicated or durable.
-    const after = await enginesOf(flags.project);
-    const removed = before.filter((name) => !after.includes(name));
+    const removed = found
+      .filter(({ packageName }) => !remaining.some((each) => each.packageName === packageName))
+      .flatMap(({ manifest }) => manifest.services.map(({ name }) => name));
     if (removed.length > 0)
       warn(
         `a node does not become ready without a replicated engine that it or its cluster has run. Before you restart the node, add each of these engines that has replicated state to quorum.retired_engines in corosync.conf: ${removed.join(' ')}`,
@@ -36,9 +38,4 @@ export default class RemovePlugins extends ChangeCommand {
         `without a store, the node does not start with an engine that is durable, and suspends the checkpoints if they have durable tables. "coterie plugins add ${STORE}" undoes this`,
       );
   }
-}
-
-async function enginesOf(project: string | undefined): Promise<string[]> {
-  const { found } = await planOf(pluginProject(project));
-  return found.flatMap(({ manifest }) => manifest.services.map(({ name }) => name));
 }
