@@ -149,6 +149,20 @@ describe('A secret setting of a node', () => {
     await assert.rejects((await started([mail], options)).use(mail).sign(), SECRET);
   });
 
+  it('may be named by two versions, and reads as undefined once the handler has returned', async () => {
+    let kept: { host?: string; token?: string } = {};
+    const from = defineEngine({ ...spec, secrets: ['token'], durable: false, state: () => ({}) });
+    const mail = defineEngine({
+      ...secret,
+      secrets: ['token'],
+      upgrade: { from, migrate: () => ({}) },
+      tables: {},
+      commands: { sign: ({ settings }) => (kept = settings as typeof kept).token },
+    });
+    await assert.rejects((await started([mail], options)).use(mail).sign(), SECRET);
+    assert.deepEqual([kept.host, kept.token], ['relay', undefined]);
+  });
+
   it('keeps the engine from starting if an outdated schema would expose it', async () => {
     const { schema } = defineEngine({ ...spec, tables: {} });
     const mail = Object.assign(defineEngine({ ...spec, tables: {}, secrets: ['token'] }), {
