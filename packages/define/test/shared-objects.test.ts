@@ -300,6 +300,85 @@ describe('An object that a command passes to "set"', () => {
     );
   });
 
+  it('may contain null, and the same part of a template twice, which stays one object in each row', () => {
+    run((rows) => {
+      const address = { city: 'Oslo' };
+      for (const key of 'ab') {
+        const row = rows.set(key, { billing: address, shipping: address, note: null }).get(key);
+        row.billing.city = key;
+      }
+    });
+    const rowOf = (city: string): object => ({ billing: { city }, shipping: { city }, note: null });
+    assert.deepEqual(all(), { a: rowOf('a'), b: rowOf('b') });
+  });
+
+  it('may get a part of a template after "set", which a change through "get" does not reach', () => {
+    const template = { tags: [] };
+    run((rows) => {
+      const row: Any = {};
+      rows.set('a', row);
+      row.tags = template.tags;
+      rows.get('a').tags.push('x');
+    });
+    assert.deepEqual([all(), template], [{ a: { tags: ['x'] } }, { tags: [] }]);
+  });
+
+  it("keeps the row's own objects if it is frozen", () => {
+    run((rows) => rows.set('a', { tags: [] }));
+    run((rows) => {
+      const { tags } = rows.get('a');
+      rows.set('a', Object.freeze({ tags, count: 1 })).get('a');
+      tags.push('x');
+    });
+    assert.deepEqual(all(), { a: { tags: ['x'], count: 1 } });
+  });
+
+  const ENDS: Readonly<Record<string, (rows: Any) => unknown>> = {
+    replaced: (rows) => rows.set('old', {}),
+    'read and deleted': (rows) => (rows.get('old'), rows.delete('old')),
+  };
+  for (const [how, end] of Object.entries(ENDS))
+    it(`contains no template if the only other row with its list was ${how}`, () => {
+      const length = run((rows) => {
+        const list: string[] = [];
+        end(rows.set('old', { list }));
+        rows.set('a', { list }).get('a').list.push('x');
+        return list.length;
+      });
+      assert.deepEqual([length, run((rows) => rows.get('a'))], [1, { list: ['x'] }]);
+    });
+
+  it('may change once only one of the two rows that it was given to still has it', () => {
+    run((rows) => rows.set('from', { count: 0 }));
+    run((rows) => {
+      const [row, moved] = [{ count: 0 }, rows.get('from')];
+      rows.set('a', row).set('b', row).set('a', { count: -1 });
+      rows.set('to', moved).set('from', moved).delete('from');
+      row.count++;
+      moved.count++;
+    });
+    assert.deepEqual(all(), { a: { count: -1 }, b: { count: 1 }, to: { count: 1 } });
+  });
+
+  it('fails the command if it changes through one of two new rows, and the other is then replaced', () => {
+    const work = (rows: Any): void => {
+      const list: string[] = [];
+      rows.set('a', { list }).set('b', { list }).get('b');
+      list.push('x');
+      rows.set('a', {});
+    };
+    assert.throws(() => run(work), /share an object .* pass a copy/);
+  });
+
+  it('is saved by a second run that takes another path, and never calls "get"', () => {
+    let runs = 0;
+    run((rows) => {
+      rows.set('a', { runs: ++runs, list: [] });
+      if (runs === 1) rows.get('a').list.push('x');
+    });
+    assert.deepEqual(all(), { a: { runs: 2, list: [] } });
+  });
+
   for (const setsAgain of [false, true])
     it(`fails a loop that changes it under each key${setsAgain ? ' and sets it again' : ''}, if the command has made it`, () => {
       const work = (rows: Any): void => {
