@@ -93,7 +93,7 @@ describe('a schema that changes its argument in place', () => {
   });
 
   it('is not suspected where a schema leaves a row of any type as it is', () => {
-    const row = { ...everyType(), never: new Date(NaN) };
+    const row = { ...everyType(), never: new Date(NaN), none: null, names: new Map([['a', null]]) };
     for (const schema of [z.any(), type('object')])
       database<Fields>(undefined, table<Fields>(schema as never))((rows) => rows.set('a', row));
   });

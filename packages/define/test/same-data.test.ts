@@ -18,6 +18,7 @@ describe('The comparison of rows', () => {
       new Date(1),
       Buffer.of(1),
       new Set([1]),
+      new Set([2]),
     ];
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
@@ -41,5 +42,8 @@ describe('The comparison of rows', () => {
       return (value.self = value);
     };
     assert.ok(isSameData(cyclic(), cyclic()));
+    const [a, b]: [unknown[], unknown[]] = [[], []];
+    for (const list of [a, b]) list.push(list);
+    assert.ok(isSameData(a, b));
   });
 });
