@@ -113,9 +113,10 @@ describe('A partial row', () => {
 
   it('is picked after the migrations, from a row of any shape', () => {
     const rename = { up: ({ old, ...row }: Row) => ({ ...row, a: old }), down: (row: Row) => row };
-    const rows = table({ migrations: [rename] });
-    assert.deepEqual(readerOf({ old: 1, b: 2 }, { rows })(['a', 'old']), { a: 1 });
-    assert.deepEqual(readerOf({ a: 1, b: 2 }, { rows, shape: 1 })(['a', 'old']), { a: 1 });
+    const rows = table({ migrations: [{ up: (row: Row) => row, down: (row: Row) => row }, rename] });
+    for (const shape of [0, 1])
+      assert.deepEqual(readerOf({ old: 1, b: 2 }, { rows, shape })(['a', 'old']), { a: 1 });
+    assert.deepEqual(readerOf({ a: 1, b: 2 }, { rows, shape: 2 })(['a', 'old']), { a: 1 });
   });
 
   it('has the fields whose names need escaping, in a row with or without a Date', () => {

@@ -135,6 +135,7 @@ describe('the nulls of an index', () => {
         // @ts-expect-error a null matches no comparison
         () => index.count({ gte: ['acme', null] }),
         () => index.count({ gte: ['acme', null], lte: ['acme', new Date(5)] }),
+        () => index.count({ gte: ['acme', new Date(5)], lte: ['acme', null] }),
         // @ts-expect-error only null asks for the nulls
         () => index.get(['acme', undefined]),
         // @ts-expect-error the index omits the rows that lack its first field

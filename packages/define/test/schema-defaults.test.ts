@@ -187,6 +187,18 @@ describe('A default that a function computes', () => {
     }
   });
 
+  it('is omitted if it holds the original Date.now, although many calls fit into a millisecond', () => {
+    const { now } = Date;
+    let reads = 0;
+    const slow = (): number => Math.floor(reads++ / 1000);
+    Reflect.set(Date, 'now', slow);
+    try {
+      assert.deepEqual(readOf(slow), {});
+    } finally {
+      Reflect.set(Date, 'now', now);
+    }
+  });
+
   it('may draw until it has two different numbers', () => {
     const distinct = (): number => {
       const drawn = new Set<number>();

@@ -112,6 +112,23 @@ describe('a refinement of TypeBox', () => {
     const Waiting = Type.Refine(Type.Number(), () => Promise.resolve(false) as never);
     assert.equal(faultsOf(Waiting)(1), 'its schema is asynchronous');
   });
+
+  it('refuses a value if it returns nothing', () => {
+    const Silent = Type.Refine(Type.Number(), (n) => (n > 0 || undefined) as boolean);
+    assert.deepEqual([1, -1].map(faultsOf(Silent)), [undefined, 'Refine Error']);
+  });
+
+  it('is refused when it is defined if it has a form that cannot be checked', () => {
+    const known = { check: () => true, error: () => '' };
+    const refined = (...refinements: object[]): object =>
+      Object.defineProperty({ type: 'number' }, '~refine', { value: refinements });
+    assert.equal(argumentOf(refined(known))(1), undefined);
+    for (const other of [
+      { callback: known.check, error: known.error },
+      { check: known.check, message: '' },
+    ])
+      assert.throws(() => argumentOf(refined(known, other)), /update TypeBox/);
+  });
 });
 
 describe('a JSON Schema', () => {
@@ -121,6 +138,41 @@ describe('a JSON Schema', () => {
     assert.throws(() => argumentOf(OldType.Array(Custom)), /only TypeBox can check its kind Prime/);
     const Colour = OldType.Unsafe({ [Kind]: 'UnionEnum', enum: ['red'] });
     assert.deepEqual(['red', 'rot'].map(argumentOf(Colour)).map(Boolean), [false, true]);
+  });
+
+  it('is refused if it has a custom kind whose name only resembles a built-in one, or a class of its own', () => {
+    for (const kind of ['BigNumber', 'NumberText'])
+      assert.throws(() => argumentOf(OldType.Unsafe({ [Kind]: kind })), /only TypeBox can check/);
+    assert.throws(() => argumentOf({ '~kind': 'Base' }), /only TypeBox can check its kind Base/);
+  });
+
+  it('may have null, an object or a Date as a constant', () => {
+    for (const value of [null, { a: 1 }, new Date(5)]) {
+      const faultOf = argumentOf({ type: 'object', properties: { at: { const: value } } });
+      assert.deepEqual([{ at: structuredClone(value) }, {}, { at: { a: 2 } }].map(faultOf).map(Boolean), [
+        false,
+        false,
+        true,
+      ]);
+    }
+  });
+
+  it('may omit an optional field that has a constant', () => {
+    const faultOf = faultsOf({ type: 'object', properties: { kind: { const: 'a' } } });
+    assert.deepEqual([{}, { kind: 'a' }, { kind: 'b' }].map(faultOf).map(Boolean), [false, false, true]);
+  });
+
+  it('gives its default only to a missing argument, as a new copy in each call', () => {
+    const check = argumentCheck([{ type: 'array', default: [1] }]);
+    (check([undefined], true)[0] as number[]).push(2);
+    assert.deepEqual([check([undefined], true), check([[3]], true)], [[[1]], [[3]]]);
+    assert.throws(() => check([null], true), /must be array/);
+    assert.equal(argumentOf({ type: 'array' })(undefined), 'must be array');
+  });
+
+  it('may be true, which accepts any argument and any row', () => {
+    assert.deepEqual(argumentCheck([true])([ADA], true), [ADA]);
+    assert.equal(tableOf(true as never)(ADA), undefined);
   });
 
   it('may be of each kind of TypeBox that JSON Schema can express', () => {
@@ -280,6 +332,46 @@ describe('the schema of a table that admits no row', () => {
       );
   });
 
+  it('is refused when it is defined if it converts each branch of a union, but not if one is unknown', () => {
+    const numberFrom = (other: z.ZodType) =>
+      z.object({
+        a: z
+          .union([z.string().min(1), other])
+          .transform(Number)
+          .pipe(z.number()),
+      });
+    assert.throws(
+      () => tableOf(numberFrom(z.array(z.string()))),
+      /converts \/a from string or array to number/,
+    );
+    assert.equal(tableOf(numberFrom(z.custom()))({ a: 5 }), undefined);
+  });
+
+  it('is not confused with a schema that accepts any type, or requires fields without describing them', () => {
+    const toText = (from: z.ZodType<number>) => from.transform(String).pipe(z.string());
+    for (const [schema, row] of [
+      [z.unknown().pipe(z.number()), 5],
+      [toText(z.number().catch(5)), '5'],
+      [toText(z.preprocess(Number, z.number())), '5'],
+      [z.record(z.enum(['a']), z.number()), { a: 5 }],
+    ] as const)
+      assert.equal(tableOf(schema)(row), undefined);
+  });
+
+  it('blames a transform only if that can return another type than it accepts', () => {
+    const numberOrText = (text: string): number | string => Number(text) || text;
+    const widening = z
+      .string()
+      .transform(numberOrText)
+      .pipe(z.union([z.number(), z.string()]));
+    assert.match(tableOf(z.object({ a: widening }))({ a: 5 })!, /The schema transforms this value/);
+    for (const schema of [
+      z.object({ a: z.string().trim() }),
+      v.object({ a: v.pipe(v.string(), v.trim(), v.minLength(1)) }),
+    ])
+      assert.doesNotMatch(tableOf(schema)({ a: 5 })!, /transforms/);
+  });
+
   it('otherwise names its transform, for a row of either type', () => {
     for (const schema of [
       z.object({ a: z.array(z.string().transform(Number)) }),
@@ -336,6 +428,13 @@ describe('the error of a schema', () => {
       properties: { by: { oneOf: [{ type: 'null' }, { $ref: '#/$defs/Cash' }, { $ref: '#/$defs/Card' }] } },
       $defs: { Cash, Card },
     },
+    'anyOf with lists of one constant': Type.Object({
+      by: Type.Union([
+        Type.Null(),
+        Type.Object({ amount: Type.Number(), kind: Type.Enum(['cash']) }),
+        Type.Object({ last4: Type.String(), kind: Type.Enum(['card']) }),
+      ]),
+    }),
     Valibot: v.object({
       by: v.union([
         v.null(),

@@ -319,8 +319,9 @@ describe('An object that a command passes to "set"', () => {
       rows.set('a', row);
       row.tags = template.tags;
       rows.get('a').tags.push('x');
+      rows.set('b', structuredClone(template));
     });
-    assert.deepEqual([all(), template], [{ a: { tags: ['x'] } }, { tags: [] }]);
+    assert.deepEqual([all(), template], [{ a: { tags: ['x'] }, b: { tags: [] } }, { tags: [] }]);
   });
 
   it("keeps the row's own objects if it is frozen", () => {
