@@ -12,6 +12,7 @@ import { pinsOf, readPin, releases } from '@coterie/test-support/projects/releas
 import { QuorumProgram, cluster } from '@coterie/testkit';
 import { readArchive, writeFolder, type Files } from './pinning/archive.js';
 import { Build, FEATURES } from './pinning/build.js';
+import { checkDepot, defineDepot } from './pinning/depot.js';
 import * as pinned from './pinning/engines.js';
 import { formatsOf, type Formats } from './pinning/formats.js';
 import type { Stored } from './pinning/pin.js';
@@ -100,11 +101,16 @@ async function open(folder: string, stored: Stored): Promise<void> {
   const tally = pinned.defineTally(define);
   const shop = pinned.defineShop(define, 'corrected', stored.features.includes('actions'));
   const hasTables = stored.features.includes('tables');
+  const cursor = stored.answers?.cursor;
   await using member = await joinCluster({
     ...pinned.MEMBER,
     members: [`127.0.0.1:${await freeUdpPort()}`],
     folder,
-    engines: hasTables ? [tally, shop] : [tally],
+    engines: [
+      tally,
+      ...(hasTables ? [shop] : []),
+      ...(cursor === undefined ? [] : [defineDepot(define, true)]),
+    ],
     log: () => undefined,
   });
   await checkBuiltIns(member, stored);
@@ -112,6 +118,7 @@ async function open(folder: string, stored: Stored): Promise<void> {
   const state = { sums: new Map(Object.entries({ stored: 3, timer: 5 })), value: pinned.VALUE };
   await becomes(() => sums.all(), state);
   if (hasTables) await checkShop(member, shop, stored);
+  if (cursor !== undefined) await checkDepot(define, member, cursor);
 }
 
 async function checkBuiltIns(member: Member, { answers }: Stored): Promise<void> {

@@ -5,6 +5,7 @@ import type * as Define from '@coterie/sdk/define';
 import { freeUdpPort, temporaryFolder, until } from '@coterie/test-support';
 import { readFolder, writeFolder } from './archive.js';
 import type { Build } from './build.js';
+import { changeDepot, defineDepot, fillDepot } from './depot.js';
 import { defineShop, defineTally, HOUR, MEMBER, VALUE, WRITTEN_AT, setClock, type Stage } from './engines.js';
 
 /** What the release answered while it wrote. */
@@ -14,6 +15,8 @@ export interface Answers {
   readonly version: number;
   /** The timer that is due in a week. */
   readonly timer?: number;
+  /** A cursor of the depot, if the release has stored that engine. */
+  readonly cursor?: string;
 }
 
 type Checkpoints = typeof import('@coterie/engine-checkpoints/client');
@@ -38,12 +41,17 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
     'store-leveldb/dist/client.js',
   );
   const [hasTables, hasActions] = [build.features.includes('tables'), build.features.includes('actions')];
+  const hasDepot = 'accept' in (define.EngineAdmin?.prototype ?? {});
   const folder = temporaryFolder('coterie-pin-');
   const tally = defineTally(define);
   const live = async (stage: Stage) => {
     const shop = hasTables ? defineShop(define, stage, hasActions) : undefined;
     const members = [`127.0.0.1:${await freeUdpPort()}`];
-    const engines = shop ? [tally, shop] : [tally];
+    const engines = [
+      tally,
+      ...(shop ? [shop] : []),
+      ...(hasDepot ? [defineDepot(define, stage !== 'first')] : []),
+    ];
     const member = await joinCluster({ ...MEMBER, members, folder, engines, log: () => undefined });
     return { member, tally: define.use(tally, member), shop: shop && define.use(shop, member) };
   };
@@ -68,13 +76,18 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
       );
     await until(isRunning, () => 'a running action', PATIENCE);
   }
+  if (hasDepot) await fillDepot(define, first.member);
   await Promise.all([first.tally.close(), first.shop?.close()]);
   await first.member.close();
 
   // A start with a clock that is behind leaves the key for a provisional time, and the step ahead that for a shift.
   setClock(WRITTEN_AT - CLOCK_STEP);
   const { member, shop, ...second } = await live('faulty');
-  const answers = { ...(await useBuiltIns(build, member)), ...(timer !== undefined && { timer }) };
+  const answers = {
+    ...(hasDepot && { cursor: await changeDepot(define, member) }),
+    ...(await useBuiltIns(build, member)),
+    ...(timer !== undefined && { timer }),
+  };
   if (shop !== undefined) {
     const isStuck = (): Promise<boolean> =>
       shop.migrate().then(
