@@ -1,6 +1,7 @@
+import { inspect } from 'node:util';
 import type { Logger } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/host';
-import { oneLine } from '@coterie/sdk/internal';
+import { attempt, oneLine } from '@coterie/sdk/internal';
 
 export type LogLevel = 'error' | 'warn' | 'info';
 
@@ -23,7 +24,12 @@ export function logsTo(
 ): (subsystem: string) => Logger {
   return (subsystem) =>
     loggerOf((level, message, fields) => {
-      const line = `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`;
+      const line = `${subsystem}: ${message}${fields === undefined ? '' : ` ${textOf(fields)}`}`;
       log(level, oneLine(line), { subsystem, fields: fields ?? {} });
     });
+}
+
+/** JSON cannot express a bigint or a cycle. */
+function textOf(fields: Origin['fields']): string {
+  return attempt(() => JSON.stringify(fields)) ?? inspect(fields, { breakLength: Infinity, compact: true });
 }

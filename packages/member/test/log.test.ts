@@ -19,6 +19,21 @@ describe("a user's text", () => {
     assert.equal(logText('shop', text, { name: text }), `[shop  ] ${escaped} name=${escaped}`));
 });
 
+describe('the fields of a line in the log of a member', () => {
+  it('may be values that JSON cannot express', () => {
+    const lines: string[] = [];
+    const log = logsTo((_, line) => lines.push(line))('shop');
+    const loop: Record<string, unknown> = {};
+    loop['self'] = loop;
+    log.info('paid', { cents: 5n });
+    log.info('failed', { loop });
+    assert.deepEqual(lines, [
+      'shop: paid { cents: 5n }',
+      'shop: failed { loop: <ref *1> { self: [Circular *1] } }',
+    ]);
+  });
+});
+
 describe('the warnings of a member', () => {
   let warnings: string[];
   let elapse: () => void;

@@ -1,5 +1,5 @@
 import { attempt, type Logger } from '@coterie/contract';
-import { copyOf } from '../wire/values.js';
+import { checkValue, copyOf } from '../wire/values.js';
 
 const LEVELS = ['error', 'warn', 'notice', 'info', 'debug', 'trace'] as const;
 /** An endless loop must not fill the memory, so further lines are logged at once. */
@@ -21,7 +21,7 @@ export class HeldLog {
         if (this.lines?.length === MAX_HELD_LINES) this.release();
         if (this.lines === undefined) return logger[level]!(message, fields);
         // The command may change the fields later.
-        const copy = (attempt(() => copyOf(fields)) ?? fields) as typeof fields;
+        const copy = (attempt(() => plainCopyOf(fields)) ?? fields) as typeof fields;
         this.lines.push(() => logger[level]!(message, copy));
       });
     return wrapped;
@@ -41,4 +41,10 @@ export class HeldLog {
     this.lines = undefined;
     lines?.forEach((log) => log());
   }
+}
+
+/** @throws Error unless the value is plain data, because a cycle would be copied until the stack overflows */
+function plainCopyOf(value: unknown): unknown {
+  checkValue(value);
+  return copyOf(value);
 }

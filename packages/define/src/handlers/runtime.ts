@@ -1,4 +1,4 @@
-import { Logger } from '@coterie/contract';
+import { attempt, Logger } from '@coterie/contract';
 import { claimingStrayErrors } from '@coterie/contract/host';
 import type { TimeLimit } from './time-limit/port.js';
 import { RealTimeLimit } from './time-limit/time-limit.js';
@@ -89,7 +89,8 @@ export class Runtime {
       // A handler that was terminated has not run its own `finally`.
       this.transaction?.objects.restore();
       this.transaction = undefined;
-      this.log.release();
+      // An error here would suspend the engine. The command runs again, and then fails with that error.
+      attempt(() => this.log.release());
     }
   }
 
