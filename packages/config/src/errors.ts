@@ -59,7 +59,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_CONFIG_ENCODING: {
     meaning:
-      'A line contains special characters that are not encoded as UTF-8. The daemon reads them as Latin-1.',
+      'A line contains special characters, and the file is not encoded as UTF-8, if only in a comment. The daemon reads the whole file as Latin-1.',
     remedy: 'Save the file as UTF-8.',
   },
   COTERIE_W_CONFIG_KEY_EXPOSED: {

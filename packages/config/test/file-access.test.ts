@@ -233,16 +233,6 @@ describe('Among the files of a configuration', () => {
       assert.deepEqual(textOf(Buffer.from('ü', 'latin1')), { text: 'ü', isLegacy: true });
     });
 
-    it('keeps its settings in UTF-8 if only a comment is in Latin-1', () => {
-      const parts = [
-        Buffer.from('\ufeff'),
-        Buffer.from('# für\r\n\t# süß\n', 'latin1'),
-        Buffer.from('# ö\na: ü'),
-      ];
-      assert.deepEqual(textOf(Buffer.concat(parts)), { text: '# für\r\n\t# süß\n# ö\na: ü' });
-      assert.deepEqual(textOf(Buffer.from('# ü\na: #ü', 'latin1')), { text: '# ü\na: #ü', isLegacy: true });
-    });
-
     it('may name an environment file with a comment in Latin-1', async () => {
       const variables = { type: 'array', 'x-syntax': 'variable', items: { type: 'string' } };
       const schema = { type: 'object', properties: { environment: variables } };

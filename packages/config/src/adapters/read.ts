@@ -21,9 +21,6 @@ const NO_PLUGIN = new Set([
   'COTERIE_W_CONFIG_UNOWNED',
 ]);
 
-/** A comment in a file that was decoded as Latin-1, perhaps behind the byte order mark of UTF-8. */
-const COMMENT = /#(?<=^(?:\xef\xbb\xbf)?[ \t]*#).*/gm;
-
 /** The places of the configuration and of the plugins. */
 export interface Place {
   /** Path of corosync.conf. */
@@ -78,15 +75,10 @@ export async function readConfiguration(
 
 /**
  * Returns the text of a configuration file. corosync accepts any bytes, so a file that is not UTF-8 counts as Latin-1.
- * The encoding of its comments does not decide about its settings.
+ * Comments count too: state folders and running nodes know the cluster's name as it was decoded by this rule.
  */
 export function textOf(bytes: Buffer): Pick<SourceFile, 'text' | 'isLegacy'> {
-  const text = bytes.toString('latin1');
-  const recoded = text.replaceAll(COMMENT, (comment) =>
-    isUtf8(Buffer.from(comment, 'latin1')) ? comment : Buffer.from(comment).toString('latin1'),
-  );
-  const utf8 = Buffer.from(recoded, 'latin1');
-  return isUtf8(utf8) ? { text: decodeText(utf8) } : { text, isLegacy: true };
+  return isUtf8(bytes) ? { text: decodeText(bytes) } : { text: bytes.toString('latin1'), isLegacy: true };
 }
 
 /** Proxmox VE keeps corosync.conf in /etc/pve, and a copy in /etc/corosync. */

@@ -124,7 +124,7 @@ class Parser {
       return;
     }
     if (this.isLegacy && /[^\0-\x7f]/.test(text)) {
-      const message = `the line is not in UTF-8 and was read as Latin-1: ${this.shown(text)}.`;
+      const message = `the file is not in UTF-8, so this line was read as Latin-1: ${this.shown(text)}.`;
       this.problems.push({ kind: 'latin-1', line, message });
     }
     const brace = text.indexOf('{');

@@ -65,4 +65,18 @@ describe('what a daemon reads at its place', () => {
       [['COTERIE_W_CONFIG_ENCODING', 4]],
     );
   });
+
+  it('keeps the cluster name that 0.1.10 has stored if only a comment is in Latin-1, and warns of it', async () => {
+    const place = { config: join(folder, 'mixed.conf'), project: folder, node: '1' };
+    const plan = { found: [{ manifest: { name: 'udpu', transports: ['udpu'] } }] } as unknown as PluginPlan;
+    const settings = Buffer.from((totem + threeNodes).replace('wire', 'Köln'));
+    writeFileSync(place.config, Buffer.concat([settings, Buffer.from('\n# Schlüssel\n', 'latin1')]));
+    const { configuration, problems } = await readConfiguration(place, plan);
+    assert.equal(configuration?.clusterName, 'KÃ¶ln');
+    assert.deepEqual(
+      problems.map(({ code, line }) => [code, line]),
+      [['COTERIE_W_CONFIG_ENCODING', 4]],
+    );
+    assert.match(problems[0]!.message, /the file is not in UTF-8, so this line was read as Latin-1/);
+  });
 });
