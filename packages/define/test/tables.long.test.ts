@@ -336,6 +336,18 @@ describe('an engine with tables', function () {
     assert.equal(await latest, 2);
   });
 
+  it('names clear as a reason for which a query has to wait', async () => {
+    await run(({ counts }) => {
+      for (let key = 0; key < 10_000; key++) counts.set(`${key}`, key);
+    });
+    const client = c.use(lab, 1, { failWhenBlocked: true });
+    const cleared = run(({ counts }) => counts.clear());
+    await assert.rejects(async () => {
+      while ((await client.get('1')) !== undefined) await c.run(1);
+    }, /a table is being cleared/);
+    await cleared;
+  });
+
   it('delivers more large answers than it keeps, also across a restart', async () => {
     const client = c.use(lab, 3);
     const answers = Array.from({ length: 40 }, () => client.fill(200_000));

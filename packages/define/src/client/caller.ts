@@ -44,7 +44,8 @@ const MAX_PENDING_CALLS = 100_000;
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
-const NO_INDEX = 'an index is being built';
+/** The answer to a blocked query does not say which of the two it waits for. */
+const NO_INDEX = 'an index is being built, or a table is being cleared';
 const NO_SPACE = 'too many members cannot write to their disks';
 const REFUSALS: Readonly<Record<number, string>> = {
   [CsError.NOT_SUPPORTED]: 'durable state needs a state folder, a plugin with stores and a quorum provider',
