@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, renameSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryFolder } from '@coterie/test-support';
 import { FileCheck } from '../dist/file-check.js';
@@ -10,11 +10,17 @@ describe("The check of a store's files", () => {
   let isCompacting: boolean;
   let check: FileCheck;
 
+  /** All files get the same time, so that a test can change one of their properties alone. */
+  const dated = (name: string): void => utimesSync(join(folder, name), 1000, 1000);
+  function create(name: string): void {
+    writeFileSync(join(folder, name), 'data');
+    dated(name);
+  }
+
   beforeEach(() => {
     folder = temporaryFolder('coterie-file-check-');
     tables = Array.from({ length: 50 }, (_, at) => `0000${10 + at}.ldb`);
-    for (const name of [...tables, 'CURRENT', 'MANIFEST-000002', '000099.log'])
-      writeFileSync(join(folder, name), '');
+    for (const name of [...tables, 'CURRENT', 'MANIFEST-000002', '000099.log']) create(name);
     isCompacting = false;
     // LevelDB removes a table from its list, and then deletes the file, while the check still has the former list.
     check = new FileCheck(folder, () => {
@@ -38,4 +44,26 @@ describe("The check of a store's files", () => {
         rmSync(join(folder, name));
         assert.ok(!check.intact());
       });
+
+  for (const name of ['000059.ldb', 'MANIFEST-000002']) {
+    it(`fails if ${name} is replaced by a file of the same size and time`, () => {
+      create('copy');
+      assert.ok(check.intact());
+      renameSync(join(folder, 'copy'), join(folder, name));
+      assert.ok(!check.intact());
+    });
+
+    it(`fails if ${name} loses a byte`, () => {
+      truncateSync(join(folder, name), 3);
+      dated(name);
+      assert.ok(!check.intact());
+    });
+  }
+
+  it('fails if a table is overwritten in place, but not if the manifest grows', () => {
+    appendFileSync(join(folder, 'MANIFEST-000002'), 'more');
+    assert.ok(check.intact());
+    writeFileSync(join(folder, '000059.ldb'), 'junk');
+    assert.ok(!check.intact());
+  });
 });
