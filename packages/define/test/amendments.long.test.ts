@@ -25,6 +25,11 @@ describe('A bulk repair', () => {
     assert.deepEqual(await rows(), [undefined, row(1, 'test'), undefined, row(3, 'prod')]);
   });
 
+  it('deletes all given rows, and no others, if it has no condition', async () => {
+    assert.equal(await amend('delete', []), 3);
+    assert.deepEqual(await rows(), [undefined, undefined, undefined, row(3, 'prod')]);
+  });
+
   it('merges fields into those rows, and updates their indexes', async () => {
     assert.equal(await amend({ env: 'test' }), 2);
     assert.deepEqual(await site.on(2).by('env', 'test'), ['d0', 'd1', 'd2']);
@@ -39,5 +44,27 @@ describe('A bulk repair', () => {
     await assert.rejects(amend(null), /fields to merge are an object/);
     await assert.rejects(amend('delete', null), /are lists/);
     assert.deepEqual(await rows(), before);
+  });
+});
+
+describe('A merge into a row without a schema', () => {
+  let site: Site;
+  const merge = (change: object): Promise<unknown> =>
+    site.on(1).call(REPAIR, { kind: 'amend', table: 'devices', keys: ['a'], where: [], change });
+
+  beforeEach(async () => {
+    site = await Site.of(codeOf(table()), { nodes: 1, rows: 0 });
+  });
+
+  it('keeps the other fields at every level, and removes those that are undefined', async () => {
+    await site.on(1).put('a', { gone: 1, net: { ip: 'old', mask: 8, gone: 1 }, text: 'ab' });
+    await merge({ gone: undefined, net: { ip: 'new', gone: undefined }, text: { a: 1 } });
+    assert.deepEqual(await site.on(1).get('a'), { net: { ip: 'new', mask: 8 }, text: { a: 1 } });
+  });
+
+  it('is refused if the row is no object', async () => {
+    await site.on(1).put('a', ['item'] as never);
+    await assert.rejects(merge({ a: 1 }), /no object/);
+    assert.deepEqual(await site.on(1).get('a'), ['item']);
   });
 });
