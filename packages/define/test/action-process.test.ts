@@ -277,6 +277,35 @@ describe('a callback of an action', () => {
 });
 
 describe('a value between an action and a service in its node', () => {
+  /** Whether the action sees a later change of the node's object, as it does through a proxy. */
+  function isShared(object: { value: unknown }, inList = false): boolean {
+    const seen = inList ? inChild([object])[0]! : inChild(object);
+    object.value = 'changed';
+    return seen.value === 'changed';
+  }
+
+  it('stays in the node if its only field is "value", but in a list only if that is a number', () => {
+    const cases = [isShared({ value: 'a' }), isShared({ value: 1 }, true), isShared({ value: 'a' }, true)];
+    assert.deepEqual(cases, [true, true, false]);
+  });
+
+  it('stays in the node if it has a method or a getter beside its data, and is copied otherwise', () => {
+    const objects = [
+      { value: 1, method() {} },
+      {
+        value: 1,
+        get other() {
+          return 2;
+        },
+      },
+      { value: 1, other: 2 },
+    ];
+    assert.deepEqual(
+      objects.map((each) => isShared(each)),
+      [true, true, false],
+    );
+  });
+
   class Money {
     readonly #cents = 250;
     currency = 'EUR';

@@ -194,10 +194,11 @@ describe('The cursors of a ring with members that cannot read encrypted ones', (
     );
   });
 
-  it("keep that day if an operator resets the engine's clock", async () => {
+  it("keep that day and their key if an operator resets the engine's clock", async () => {
     const { c } = await filled();
     await hoursLater(c, 1000);
     await upgrade(c, 1, 2, 3);
+    const { next: encrypted } = await asUser(c).page();
     setClocks(c, [0, 0, 0]);
     await c.run(3000);
     const operator = c.node(1).connect(people.service);
@@ -207,6 +208,7 @@ describe('The cursors of a ring with members that cannot read encrypted ones', (
     assert.equal((await asUser(c).page(plain)).key, KEYS[1]);
     await hoursLater(c, 25);
     await assert.rejects(asUser(c).page(plain), EXPIRED);
+    assert.equal((await asUser(c).page(encrypted)).key, KEYS[1]);
   });
 
   it('are plain again after a rollback, and have the same key after the next upgrade', async () => {

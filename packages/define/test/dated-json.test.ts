@@ -31,8 +31,8 @@ describe("The answer to a program's own query", () => {
   });
 
   it('is JSON with marks for dates and undefined fields', () => {
-    const value = [{ at: new Date(5), paid: undefined, tags: [new Date(-1)] }];
-    assert.equal(writeOwnAnswer(value), 'dj[{"at":{"":5},"paid":{"":null},"tags":[{"":-1}]}]');
+    const value = [{ n: 1, at: new Date(5), paid: undefined, tags: [new Date(-1)] }];
+    assert.equal(writeOwnAnswer(value), 'dj[{"n":1,"at":{"":5},"paid":{"":null},"tags":[{"":-1}]}]');
     assert.deepEqual(parseAnswer(writeOwnAnswer(value)), value);
     assert.deepEqual(parseAnswer(writeOwnAnswer(new Date(5))), new Date(5));
   });
@@ -40,6 +40,17 @@ describe("The answer to a program's own query", () => {
   it("takes no field of the user's for a mark", () => {
     for (const value of [{ '': 5 }, [{ '': 5 }, new Date(5)], { '': null, at: new Date(5) }])
       assert.deepEqual(parseAnswer(writeOwnAnswer(value)), value);
+  });
+
+  it('gains no field from a library that has extended Object.prototype', () => {
+    const inherited = { value: new Date(1), enumerable: true, configurable: true, writable: true };
+    // oxlint-disable-next-line no-extend-native
+    Object.defineProperty(Object.prototype, 'extended', inherited);
+    try {
+      assert.deepEqual(Object.keys(parseAnswer(writeOwnAnswer({ at: new Date(5) })) as object), ['at']);
+    } finally {
+      Reflect.deleteProperty(Object.prototype, 'extended');
+    }
   });
 
   it('has the limit of all answers, in bytes', () => {
