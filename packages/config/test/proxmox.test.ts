@@ -43,6 +43,13 @@ describe('A label', () => {
     assert.deepEqual(namesToResolve({ file: '', text: fileOf(LABELLED), pluginSchemas }).users, ['shop']);
   });
 
+  it('is one word after the whole name', () => {
+    const isAccepted = (key: string): boolean =>
+      read(program(`command: /a; ${key}: A=1`)).configuration !== undefined;
+    assert.equal(isAccepted('environment.first-one'), true);
+    assert.deepEqual(['environment.a.b', 'a.environment.b'].map(isAccepted), [false, false]);
+  });
+
   it('is refused on a setting that cannot be repeated', () =>
     assert.equal(read(program('command: /a; user.1: shop')).configuration, undefined));
 

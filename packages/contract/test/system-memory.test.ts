@@ -44,6 +44,15 @@ describe('the memory limit of a cgroup', () => {
       700,
     );
   });
+
+  it('is found if cgroup v1 mounts the controller for memory with others, and only for that controller', () => {
+    const limitFor = (controllers: string): number =>
+      limitWith({
+        '/proc/self/cgroup': `12:${controllers}:/app\n`,
+        '/memory/app/memory.stat': 'hierarchical_memory_limit 700\n',
+      });
+    assert.deepEqual(['cpu,memory,hugetlb', 'name=memory'].map(limitFor), [700, Infinity]);
+  });
 });
 
 describe('the memory that a cgroup can still allocate', () => {

@@ -62,6 +62,9 @@ describe('The files that "coterie cluster" uses', () => {
     assert.equal(installationOf(cliIn(project), project), MACHINE);
   });
 
+  it("are the machine's for a command outside of node_modules, in a folder without a daemon", () =>
+    assert.equal(installationOf('/clone/packages/cli', root), MACHINE));
+
   it("are not guessed for another installation's command, or among several units", () => {
     for (const cli of [SYSTEM_CLI, cliIn(join(root, '100%')), '/clone/packages/cli'])
       assert.throws(() => installationOf(cli, project), /belongs to another installation/);

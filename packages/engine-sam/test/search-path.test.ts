@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import {
+import fs, {
   chmodSync,
   chownSync,
   existsSync,
@@ -12,9 +12,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, root, temporaryFolder } from '@coterie/test-support';
+import { pretending } from '@coterie/test-support/pretend';
 import { SYSTEM_PATH, searchPath } from '../dist/daemon/search-path.js';
 
 describe('The PATH of programs', () => {
+  const pretend = pretending();
   let parent: string;
   let runDir: string;
   let warnings: string[];
@@ -60,6 +62,15 @@ describe('The PATH of programs', () => {
     assertRefused(/other users can write to /);
     chmodSync(parent, 0o1777);
     assert.notEqual(pathWith(), SYSTEM_PATH);
+  });
+
+  it("has only folders that belong to root or to the daemon's user", () => {
+    const { statSync: real } = fs;
+    let owner = 1001;
+    pretend(process, { geteuid: () => 1000 });
+    pretend(fs, { statSync: (path: string) => ({ ...real(path), uid: path === parent ? owner : 0 }) });
+    assertRefused(/other users/);
+    for (owner of [0, 1000]) assert.notEqual(pathWith(), SYSTEM_PATH);
   });
 
   it('has no folder with a colon in its path', () => {

@@ -171,6 +171,40 @@ describe('A body that a server with large buffers has received completely', () =
   });
 });
 
+describe('A body that the gateway cannot simply read', () => {
+  const read = (request: IncomingMessage): Promise<string> => readBody(request, () => undefined);
+  afterEach(() => mock.reset());
+
+  function requestOf(text: string): IncomingMessage {
+    const request = requestWith({ 'content-length': '3' }, 'POST');
+    request.push(Buffer.from(text));
+    if (text.length === 3) Object.assign(request, { complete: true }).push(null);
+    return request;
+  }
+
+  it("is taken from the application's parser if that has consumed it", async () => {
+    const request = requestOf('[1]');
+    await once(request.resume(), 'end');
+    assert.equal(await read(Object.assign(request, { body: [2] })), '[2]');
+  });
+
+  it('is refused if its connection has ended before the call, or ends during it', async () => {
+    await assert.rejects(read(requestOf('[1]').destroy()), { status: 400 });
+    const request = requestOf('[1');
+    const reading = read(request);
+    request.emit('error', new Error('aborted'));
+    await assert.rejects(reading, { status: 400 });
+  });
+
+  it('times out and closes its connection if the application has paused it', async () => {
+    const timers = mock.method(globalThis, 'setTimeout');
+    const reading = read(requestOf('[1]').pause());
+    const [expire] = timers.mock.calls.find(({ arguments: [, ms] }) => ms === PEER_TIMEOUT_MS)!.arguments;
+    (expire as () => void)();
+    await assert.rejects(reading, { status: 408, headers: { connection: 'close' } });
+  });
+});
+
 describe('The estimate of the memory for parsed arguments', () => {
   it('counts the values outside of strings, with and without escapes', () => {
     for (const text of ['"{,["', '""', '"\\"{,["', '"\\\\"'])
