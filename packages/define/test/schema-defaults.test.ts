@@ -1,3 +1,4 @@
+/* oxlint-disable no-restricted-properties -- these tests are about defaults that read the wall clock */
 import assert from 'node:assert/strict';
 import { table, type TableType } from '@coterie/sdk/define';
 import { type } from 'arktype';
