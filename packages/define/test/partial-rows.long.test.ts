@@ -206,6 +206,12 @@ describe('the option fields in an engine', () => {
         ];
       },
       firsts: ({ orders }, names: string[]) => names.map(orders.by('customer').get),
+      byRole: ({ orders }, names: Record<string, string>) => {
+        // The function `mapValues` of lodash calls its callback in this way.
+        const callback: (name: string, ...rest: never[]) => unknown = orders.by('customer').get;
+        return Object.entries(names).map(([role, name]) => callback(name, role as never, names as never));
+      },
+      named: ({ orders }) => orders.by('customer').get('ada', 'total' as never),
       limited: ({ orders }) => [...orders.by('customer').all('ada', { limit: 1 } as never)],
       visible: ({ orders }, { range }: { range: object }) =>
         [...orders.values({ ...range })].filter(({ isHidden }) => isHidden !== true),
@@ -223,8 +229,14 @@ describe('the option fields in an engine', () => {
   it('works in all methods of an index that return rows', async () => {
     const { client } = await withOrder();
     assert.deepEqual(await client.byIndex(), Array(4).fill({ placed: new Date(7), total: 5 }));
+  });
+
+  it('is the only option of a lookup, which can still be the callback of a collection', async () => {
+    const { client } = await withOrder();
     assert.deepEqual(await client.firsts(['bob', 'ada']), [undefined, order]);
+    assert.deepEqual(await client.byRole({ buyer: 'ada' }), [order]);
     await assert.rejects(client.limited(), /second argument of a lookup in orders/);
+    await assert.rejects(client.named(), /second argument of a lookup in orders/);
   });
 
   it('is refused in a command', async () => {

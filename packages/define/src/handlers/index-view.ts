@@ -53,12 +53,12 @@ export function indexView(
     }
   }
 
-  function all(value: unknown, options?: unknown): Entries {
+  function all(value: unknown, options?: unknown, collection?: unknown): Entries {
     // A missing or partial bound would match other rows.
     if (value === undefined || value === null || [value].flat().length !== fields.length)
       throw new TypeError(`the index of ${schema.name} needs a value for ${fields.join(', ')}`);
-    // As in `values.map(index.get)`, the second argument may be a position.
-    const given = typeof options === 'number' ? {} : (options ?? {});
+    // A callback, as in `values.map(index.get)`, also receives a position, or a key and its collection.
+    const given = typeof options === 'number' || collection !== undefined ? {} : (options ?? {});
     if (typeof given !== 'object' || Object.keys(given).some((key) => key !== 'fields'))
       throw new TypeError(`the second argument of a lookup in ${schema.name} is an object with fields`);
     return range({ ...given, gte: value, lte: value }, true);
@@ -67,8 +67,8 @@ export function indexView(
   return {
     all,
     range: (given?: GivenRange) => range(given, false),
-    get: (value: unknown, options?: unknown) =>
-      (all(value, options).next().value as [unknown, unknown] | undefined)?.[1],
+    get: (value: unknown, options?: unknown, collection?: unknown) =>
+      (all(value, options, collection).next().value as [unknown, unknown] | undefined)?.[1],
     page(given?: GivenRange) {
       const options = checked(given, 'page');
       const rows = sourceOf(options);
