@@ -92,6 +92,14 @@ describe('A bulk repair', () => {
     assert.deepEqual([written.flat(), written.map(({ length }) => length)], [KEYS, [200, 200, 50]]);
   });
 
+  it('reports how many rows it has changed, and how many it has skipped', async () => {
+    await repair({ yes: true });
+    assert.equal(lines.at(-1), 'Deleted 450 rows.');
+    admin.amend = async (_, keys) => keys.length - 1;
+    await repair({ yes: true }, { v: 2 });
+    assert.match(lines.at(-1)!, /^Changed 447 rows\. Skipped 3 /);
+  });
+
   it('shows the first five rows, and says how many more match', async () => {
     await repair({ yes: true });
     assert.deepEqual(
