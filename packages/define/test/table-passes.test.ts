@@ -5,6 +5,7 @@ import { table } from '../dist/definition/table.js';
 import { pendingPrefix } from '../dist/handlers/derived-entries.js';
 import { encodeRow } from '../dist/handlers/rows.js';
 import { advance, tasksOf } from '../dist/ring/tables/backfills.js';
+import { POSTPONED } from '../dist/ring/tables/batch.js';
 import { advanceCheck } from '../dist/ring/tables/migration-check.js';
 import { encodeKey, encodePart } from '../dist/storage/keys.js';
 import { pairsWith } from '../dist/storage/keyspace.js';
@@ -101,6 +102,37 @@ describe('A pass over the rows of a table', () => {
     };
     assert.equal(entriesAfterSlice(false), 1);
     assert.ok(entriesAfterSlice(true) > 20);
+  });
+
+  /** Runs one slice, and returns the number of rows that the pass has counted so far. */
+  function rowsAfterSlice(isLarge = false): number | undefined {
+    advance(Object.assign(batch, { isLarge }) as never, tasksOf(batch.catalog, schemas)[0]!);
+    return rows.indexes[0]!.backfill!.rows;
+  }
+
+  it('ends a slice after 100 rows, 64 KiB that it has read, or the bytes that its batch can take', () => {
+    const sliceOf = (row: object, isLarge?: boolean): number | undefined => {
+      prepare(table().index('v'), Array(150).fill(row), NEW);
+      return rowsAfterSlice(isLarge);
+    };
+    const padding = 'p'.repeat(1024 - encodeRow({ padding: '' }, 0).length);
+    assert.deepEqual([sliceOf({}), sliceOf({ padding })], [100, 64]);
+    const v = 'v'.repeat(500);
+    assert.deepEqual([sliceOf({ v }), sliceOf({ v }, true)], [4, 32]);
+  });
+
+  it('counts its rows across slices, unless a node of 0.1.10 has advanced it without a count', () => {
+    prepare(table().unique('v'), Array(350).fill({}), NEW);
+    assert.deepEqual([rowsAfterSlice(), rowsAfterSlice()], [100, 200]);
+    delete rows.indexes[0]!.backfill!.rows;
+    assert.equal(rowsAfterSlice(), undefined);
+  });
+
+  it('keeps its place, and reports no error, if a slice has to wait for a smaller batch', () => {
+    prepare(table().index('v'), many(), NEW);
+    Object.assign(batch, { transact: () => POSTPONED });
+    rowsAfterSlice();
+    assert.deepEqual([rows.indexes[0]!.backfill, batch.errors], [{ cursor: '' }, []]);
   });
 
   it('moves the index entry of a row that "up" changes in place', () => {
