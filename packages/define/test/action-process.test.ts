@@ -252,6 +252,19 @@ describe('a callback of an action', () => {
     assert.deepEqual(seen, [true]);
   });
 
+  it('fails a method that awaits one of its values twice, and ignores another', async () => {
+    const [port] = seenByChild({
+      async first(keep: Callback) {
+        const [verdict] = rows.slice(1).map(keep);
+        return [await verdict, await verdict];
+      },
+    });
+    await assert.rejects(
+      port.first(() => true),
+      NOT_AWAITED,
+    );
+  });
+
   it('may report the progress of an async method, which does not wait for it', async () => {
     assert.equal(await service().download((percent) => void seen.push(percent)), 'done');
     assert.equal(await service().download(() => new Promise(() => undefined)), 'done');

@@ -236,6 +236,11 @@ describe('The client that requests share', () => {
     assert.equal(views, plain.length + 2 * further.length);
   });
 
+  it("gives no call the trace of its operator's earlier call", async () => {
+    await optionsFor({ operator: 'ada', trace: { traceparent: 't' } });
+    assert.deepEqual(await optionsFor({ operator: 'ada' }), { operator: 'ada' });
+  });
+
   it('keeps the views of at most 256 operators', async () => {
     for (let at = 0; at < 256; at++) await optionsFor({ operator: `${at}` });
     await optionsFor({ operator: '0' });
