@@ -407,29 +407,40 @@ export const MUTATED = {
   'packages/define/src/handlers/fitting.ts': ['unfit-rows', 'row-fit'],
   'packages/define/src/handlers/foreign-fields.ts': ['unknown-fields', 'row-fit'],
   'packages/define/src/definition/absent-fields.ts': ['partial-rows'],
-  // Bulk repairs, imports and SQL
+  'packages/define/src/ring/tables/admission.ts': ['admission'],
+  'packages/define/src/ring/tables/scan-changes.ts': ['scans', 'admission'],
+  'packages/define/src/ring/tables/scan-pass.ts': ['scans', 'admission'],
+  // Bulk repairs, imports, exports and SQL
   'packages/define/src/ring/repair/amendments.ts': ['amendments.long'],
-  'packages/cli/src/data/text-values.ts': ['row-conversion.long'],
-  'packages/cli/src/sql/question.ts': ['sql.long'],
-  // Jobs and leases
-  'packages/define/src/ring/actions/late-renewals.ts': ['job-scheduling'],
+  'packages/cli/src/data/text-values.ts': ['text-values'],
+  'packages/cli/src/sql/question.ts#answerOf,prepared': ['question.long'],
+  'packages/define/src/client/admin/current-connection.ts#wait,attempt,passFence': ['current-connection'],
+  'packages/define/src/ring/repair/held-snapshot.ts': ['held-snapshot'],
+  'packages/cli/src/data/bulk-repair.ts#repairMatching,agreedRows,demandAmendments,matchingRows,checkMerge,inBatches':
+    ['bulk-repair'],
+  'packages/cli/src/data/new-file.ts': ['new-file'],
+  // Jobs, leases, and members that share a name
+  'packages/define/src/ring/actions/late-renewals.ts#nextCheckOf,check,keyOf': ['job-scheduling'],
   'packages/define/src/ring/work/unhandled-failures.ts': ['unhandled-failures'],
   'packages/contract/src/system/cgroup-memory.ts': ['system-memory'],
-  'packages/totem/src/ring/failure/agreed-timeouts.ts': ['agreed-timeouts.long'],
+  'packages/totem/src/ring/failure/agreed-timeouts.ts': ['agreed-timeouts', 'agreed-timeouts.long'],
+  'packages/core/src/sync/forgotten-leases.ts': ['sync/forgotten-leases'],
+  'packages/member/src/waiting-node.ts': ['waiting-node'],
   // Unknown sections, and the adapters for web applications
   'packages/config/src/unowned-keys.ts': ['unowned-keys'],
   'packages/engine-confdb/src/unowned.ts': ['unowned'],
-  'packages/web/src/default-prefix.ts': ['rate-limit'],
-  'packages/web/src/call-window.ts': ['keyv'],
+  'packages/web/src/default-prefix.ts': ['default-prefix'],
+  'packages/web/src/call-window.ts': ['call-window'],
   // Counts, partial rows and passes over a table
   'packages/define/src/storage/write-set.ts#count': ['counting.long'],
-  'packages/define/src/storage/snapshot.ts#count': ['counting.long'],
   'packages/define/src/storage/memory/page-reader.ts#count': ['counting.long'],
   'packages/define/src/handlers/partial-rows.ts#rowSourceOf,isName,listsOfCaller,get,pick': ['partial-rows'],
   'packages/define/src/ring/tables/backfills.ts#visitSlice': ['table-passes'],
-  'packages/store-leveldb/src/file-check.ts#filesMatch,names': ['file-check', 'database'],
-  'packages/define/src/wire/dated-json.ts': ['dated-json'],
-  'packages/config/src/adapters/exposure.ts': ['file-access'],
+  'packages/store-leveldb/src/file-check.ts#filesMatch,names': ['file-check'],
+  'packages/define/src/wire/dated-json.ts#writeOwnAnswer,parseAnswer,marked,markedItems,markedFields': [
+    'dated-json',
+  ],
+  'packages/config/src/adapters/exposure.ts': ['exposure', 'file-access'],
   'packages/store-leveldb/src/memtables.ts': ['memtables'],
   // The bodies and the operators of HTTP calls
   'packages/http/src/call-request.ts#readBody,awaitBody': ['call-path'],
@@ -437,7 +448,7 @@ export const MUTATED = {
   // The files that commands and programs use
   'packages/engine-admin/src/cli/cluster/installation.ts#installationOf,mustRunProject': ['installation'],
   'packages/engine-sam/src/daemon/search-path.ts#checkWriters': ['search-path'],
-  'packages/config/src/labels.ts': ['proxmox'],
+  'packages/config/src/labels.ts#takesLabel,unlabelled': ['proxmox'],
   'packages/create-coterie/src/install/local-dependencies.ts#find,isShipped,withPeers': [
     'local-dependencies',
   ],
