@@ -61,7 +61,9 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
     case PacketType.commitToken: {
       const { token, reason } = decodeCommitToken(from, 0, packet.length);
       if (reason !== undefined) return reason;
-      return encoded(commitTokenSize(token.members.length), (into) => encodeCommitToken(token, into, 0));
+      return encoded(commitTokenSize(token.members.length, token), (into) =>
+        encodeCommitToken(token, into, 0),
+      );
     }
     case PacketType.holdCancel:
       return reencodeHoldCancel(packet, from);

@@ -132,6 +132,17 @@ describe('encoding and decoding give the same', () => {
     );
   });
 
+  it("the bytes of a commit token with Coterie's additions", () => {
+    const timeouts = { token: 1, consensus: 2, heartbeat: 3 };
+    const additions = fc.constantFrom({}, { failureTimeout: 4 }, { adaptiveToken: 5 });
+    fc.assert(
+      fc.property(commitTokens, additions, (token, addition) => {
+        const packet = bytesOf((into) => encodeCommitToken({ ...token, ...addition, timeouts }, into, 0));
+        assert.deepEqual(reencode(packet), packet);
+      }),
+    );
+  });
+
   it('the bytes of any packet', () => {
     fc.assert(fc.property(packets, (packet) => assert.deepEqual(toArray(reencode(packet)), toArray(packet))));
   });
