@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { sameNodes } from '@coterie/testkit/internal';
+import { applyFault } from './apply.js';
 import type { FaultTarget } from './fault-target.js';
 import type { Workload } from './workload.js';
 
@@ -37,7 +38,8 @@ export class PromptnessCheck {
   /** Milliseconds until there is a new ring if no member waits for a timeout. */
   private readonly prompt: number;
 
-  constructor({ world, workload, token, sendJoin = 0, links }: FaultTarget) {
+  constructor(private readonly target: FaultTarget) {
+    const { world, workload, token, sendJoin = 0, links } = target;
     const linksUp = links === undefined ? 0 : LINKS_UP;
     this.world = world;
     this.workload = workload;
@@ -56,7 +58,8 @@ export class PromptnessCheck {
     const first = nth(0);
     const second = nth(1);
     const third = nth(2);
-    this.world.reload({ totem: { token: this.token } });
+    // If the schedule has changed the timeout, this reload forms a new ring, so the checkers have to know of it.
+    applyFault({ kind: 'reload', token: this.token }, this.target);
     if (lot % 3 === 0) return this.merge();
     if (ids.length === 2 && lot % 3 === 1) await this.leave(first);
     else await this.crash(first, ids.length > 3 ? third : undefined);
