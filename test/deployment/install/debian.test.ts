@@ -48,6 +48,7 @@ describeWith(needs, 'The Debian package on Debian 13, whose Node.js is new enoug
 
   it('runs keepers in the sandbox of its unit', () => supervises(system));
 
+  const retired: string[] = [];
   for (const name of rotate('generated engines', ['short', 'low-level']))
     it(`runs plugins that an administrator has added, with a generated engine of the kind ${name}`, async () => {
       const given = join(system.folder, 'mnt');
@@ -67,10 +68,11 @@ describeWith(needs, 'The Debian package on Debian 13, whose Node.js is new enoug
       assert.match(system.run('coterie', 'plugins', '--json'), /"\/etc\/coterie\/plugins\//);
       if (name === 'low-level') system.run('coterie', name, 'say', 'hello');
       else assert.equal(system.run('coterie', 'call', name, 'take', 'a', '1', '60000'), 'true\n');
-      // The next restart would report the loss of the state that the low-level engine keeps in memory.
       system.run('coterie', 'plugins', 'remove', name);
       // The data of a durable engine stays in the state folder, so the node would report that the engine is missing.
-      if (name === 'short') system.run('sed', '-i', `/^quorum {/a retired_engines: ${name}`, CONFIGURATION);
+      retired.push(name);
+      const retire = `/^quorum {/a retired_engines: ${retired.join(' ')}`;
+      system.run('sed', '-i', '-e', '/^retired_engines:/d', '-e', retire, CONFIGURATION);
     });
 
   it('keeps changes of the configuration when it is upgraded, and restarts the daemon', async () => {

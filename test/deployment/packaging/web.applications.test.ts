@@ -161,7 +161,7 @@ describe('Applications with only the tarball', function () {
     const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { exports: object };
     const below = {
       sdk: 'client define history host json manifest native portable transport',
-      web: 'durable keyv rate-limit session socket.io',
+      web: 'keyv rate-limit session socket.io',
     };
     const entries = Object.keys(exports)
       .filter((entry) => entry !== './package.json')
