@@ -232,7 +232,7 @@ describe('Programs with members on one host', function () {
     for (const [line, why] of [
       [`${coterie} backup - --json`, /cannot share the standard output/],
       [`TMPDIR=/none ${coterie} backup -`, /set TMPDIR/],
-      [`${coterie} backup - >/dev/full`, /ENOSPC/],
+      [`${coterie} backup - >/dev/full`, /incomplete: no space left on device/],
       [`${coterie} backup - | true`, /no backup: .*EPIPE/],
     ] as const) {
       const { end, said } = await shell(line);
