@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/contract';
+import type { Join } from '../dist/wire/join.js';
 import { LoneLease } from './lone-lease.js';
 
 /**
@@ -29,4 +30,26 @@ describe('A member that reports unheard nodes', () => {
 
   it('is not blamed for nodes that have not reported, such as dead ones', () =>
     assert.deepEqual(unreliableAfter([3, 4, 5], { 5: [] }), []));
+});
+
+describe('A member that repeats a join without a report', () => {
+  /** Returns the unreliable members of the next round, in which node 3 does not hear node 1. */
+  function unreliableAfterRepeat(lateMs: number, fields: Partial<Join> = {}): readonly NodeId[] {
+    const node = new LoneLease([1, 2, 3]);
+    const { missedJoins, membership, lease, settings } = node.r;
+    const join: Join = { nodeId: 2, systemFrom: 2, proc: [2], failed: [], ringSequence: 8, ...fields };
+    missedJoins.ringEnded();
+    missedJoins.joined(join);
+    node.at(lease.silence.gap + settings.join + lateMs);
+    missedJoins.joined(join);
+    missedJoins.ringEnded();
+    missedJoins.joined({ ...join, nodeId: 3, systemFrom: 3, proc: membership.proc, unheard: [1] });
+    return missedJoins.unreliable;
+  }
+
+  it('counts as corosync once its report is overdue, so that missed joins decide nothing', () =>
+    assert.deepEqual([unreliableAfterRepeat(0), unreliableAfterRepeat(1)], [[3], []]));
+
+  it('does not count as corosync if it grants leases, because it may have begun another round', () =>
+    assert.deepEqual(unreliableAfterRepeat(3000, { grantsLeases: true }), [3]));
 });

@@ -39,7 +39,9 @@ export class MissedJoins {
     if (unheard !== undefined) this.reporting.set(from, true);
     else if (first?.join.ringSequence !== ringSequence || first.join.proc.length !== proc.length)
       this.first.set(from, { join, at: now });
-    else if (now - first.at > lease.silence.gap + settings.join) this.reporting.set(from, false);
+    // A node that grants leases is not corosync. Its report is missing only because it has begun another round.
+    else if (!join.grantsLeases && now - first.at > lease.silence.gap + settings.join)
+      this.reporting.set(from, false);
   }
 
   /** @param unheard the nodes whose joins do not reach the sender */
