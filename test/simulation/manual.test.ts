@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '@coterie/test-support';
 import { ManualProject } from '@coterie/test-support/manual/manual-project';
@@ -18,9 +18,6 @@ describe('The project of the manual', function () {
 
   it('has recipes that do what their page says', () => {
     project.compile();
-    // The README's listing ends with a call, which needs a running node.
-    const seats = project.path('dist/seats.js');
-    writeFileSync(seats, readFileSync(seats, 'utf8').replace(/^await .*/m, ''));
     copyFileSync(join(ROOT, 'test/simulation/manual-recipes.mjs'), project.path('recipes.mjs'));
     assert.equal(passes('recipes.mjs'), 10);
     assert.equal(passes('dist/news.test.js'), 1);

@@ -54,7 +54,7 @@ describe('A project with the tarball and the file of "tsc --init"', function () 
 
   it('exports engines, their parts and their clients', () => {
     writeFileSync(project.path('exports.ts'), EXPORTS);
-    assert.equal(errorsOf('exports.ts') + errorsOf('limiter.ts') + errorsOf('prices.ts'), '');
+    assert.equal(errorsOf('exports.ts') + errorsOf('src/seats.ts') + errorsOf('prices.ts'), '');
   });
 
   it('has all declarations that its entry points import', () => {
