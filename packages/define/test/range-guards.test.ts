@@ -138,6 +138,16 @@ describe('A range of an index', () => {
         assert.throws(() => rows.by('owner').all(value), /needs a value/);
     }));
 
+  it('takes only fields as the option of a lookup, and ignores what a collection passes to its callback', () =>
+    withRows((rows) => {
+      const get = rows.by('owner').get as (...args: unknown[]) => unknown;
+      for (const rest of [[], [{}], [0], ['key', {}]])
+        assert.deepEqual(get('a', ...rest), { owner: 'a', at: 1 });
+      for (const options of ['at', true, { limit: 1 }, { fields: ['at'], limit: 1 }])
+        assert.throws(() => get('a', options), /second argument of a lookup/);
+      assert.throws(() => get('a', { fields: ['at'] }), /a command cannot read rows with "fields"/);
+    }));
+
   it('ends at its limit, and lists a row once although the loop moves it ahead', () =>
     withRows((rows) => {
       assert.equal([...rows.by('owner').range({ limit: 1 })].length, 1);
