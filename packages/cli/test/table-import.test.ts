@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { LineError } from '../dist/data/json-values.js';
 import type { NumberedRow } from '../dist/data/row-batches.js';
-import { TableImport } from '../dist/data/table-import.js';
+import { TableImport, type ImportOptions } from '../dist/data/table-import.js';
 
 /** A table whose rows are unique values. Like a node, it checks them at the end of a transaction. */
 class Table {
@@ -204,5 +205,41 @@ describe('The import of rows', () => {
     };
     assert.equal((await run(2000)).rows, 2000);
     await assert.rejects(run(2001), fault(1, /Too many rows/));
+  });
+});
+
+describe('The import of rows that do not fit the schema', () => {
+  const UNKNOWN = 'the row is invalid: /pin is unknown to the schema';
+  const rows = Array.from({ length: 5 }, (_, at) => ({ key: at, row: at, line: at + 1 }) as NumberedRow);
+
+  /** Imports five rows into a table that refuses those with these keys, and names 21 unknown fields. */
+  async function importedWithout(bad: readonly unknown[], options: Partial<ImportOptions>) {
+    const [tried, skips]: [unknown[], unknown[]] = [[], []];
+    const table = new Table(0);
+    const tryLoad = async (name: string, batch: readonly NumberedRow[], given: { skipInvalid: boolean }) => {
+      assert.ok(batch.length > 0 && skips.push(given.skipInvalid) < 20);
+      const at = batch.findIndex(({ key }) => bad.includes(key));
+      if (at >= 0) throw Object.assign(new Error(UNKNOWN), { at });
+      tried.push(...batch.map(({ key }) => key));
+      const unknownFields = Array.from({ length: 21 }, (_, field) => `/f${field}`);
+      return { ...(await table.tryLoad(name, batch, { replace: false })), unknownFields };
+    };
+    const run = new TableImport({ tryLoad } as never, 't', { replace: false, dryRun: true, ...options });
+    await run.run(Readable.from([rows]), () => undefined);
+    return { run, tried, skips: [...new Set(skips)] };
+  }
+
+  it('ends at the first one, and names the flag that keeps unknown fields', () =>
+    assert.rejects(importedWithout([1, 3], {}), { line: 2, message: /--keep-unknown/ }));
+
+  it('reports each of them once if a dry run asks for that, and tries each other row once', async () => {
+    const lines: number[] = [];
+    const { tried, skips } = await importedWithout([1, 3], { onBadRow: ({ line }) => lines.push(line) });
+    assert.deepEqual([lines, tried, skips], [[2, 4], [0, 2, 4], [true]]);
+  });
+
+  it('otherwise lets the node skip no row, and lists at most 20 of the fields that the rows keep', async () => {
+    const { run, skips } = await importedWithout([], {});
+    assert.deepEqual([skips, run.unknownFields.size], [[false], 20]);
   });
 });

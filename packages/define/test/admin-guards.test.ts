@@ -37,6 +37,7 @@ describe("An administrator's search", () => {
     await assert.rejects(keysOf([{ v: {} }], ['v', '<', 1]), /whose type is object$/);
     await assert.rejects(keysOf([{ v: new Date(0) }], ['v', '>', 1]), /is Date. In a command, write/);
     await assert.rejects(keysOf([{ v: '6' }], ['v', '>=', 5]), /double quotes .* as in 'v>="5"'$/);
+    await assert.rejects(keysOf([{ v: 'a' }], ['v', '<', new Date(0)]), /as in 'v<"2030-01-31"'$/);
     await assert.rejects(keysOf([{ v: true }], ['v', '>=', 'TRUE']), /write true or false$/);
     await assert.rejects(keysOf([{ v: 1 }], ['w', '>=', 1]), /no row of rows has a value in w/);
   });
@@ -85,6 +86,12 @@ describe("An administrator's load", () => {
 });
 
 describe("The options of an administrator's request", () => {
+  it('keep unknown fields only on request', async () => {
+    const keeps = async (options?: object): Promise<unknown> =>
+      Reflect.get(await adminOf([]).load('rows', [], options), 'keepUnknown');
+    assert.deepEqual([await keeps(), await keeps({ keepUnknown: true })], [undefined, true]);
+  });
+
   it('are off by default, and refused if they are misspelt or of another type', async () => {
     const admin = adminOf([]);
     const flagsOf = async (options?: object): Promise<unknown[]> => [
