@@ -25,4 +25,25 @@ describe('Plain JSON', () => {
     for (const text of ['9007199254740991', '1e300', '"9007199254740993 1e999"'])
       assert.equal(parsePlainJson(text), JSON.parse(text));
   });
+
+  it('accepts a fraction as exact if it is within one part in 10^18 of its double', () => {
+    // The double 19.99 is 19.9899999999999984368…
+    for (const text of [
+      '19.989999999999998436',
+      '19.989999999999998417',
+      '-19.989999999999998456',
+      '1.9989999999999998439e+01',
+      '0.99999999999999999999',
+    ])
+      assert.equal(parsePlainJson(text, { exact: true }), JSON.parse(text));
+    for (const text of [
+      '19.989999999999998416',
+      '19.989999999999998457',
+      '1.000000000000000001',
+      '1.0000000000000000001e19',
+      '10000000000000000001.0',
+      '1e-999999999',
+    ])
+      assert.throws(() => parsePlainJson(text, { exact: true }), RangeError, text);
+  });
 });

@@ -8,6 +8,9 @@ const MAYBE_INEXACT = /\d(?:\d{15}|[eE]\+?\d{3})/;
 const MAYBE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 /** `toPrecision` goes no further. */
 const MAX_DIGITS = 100;
+/** SQLite prints a double with 20 digits, of which the last two may be wrong. */
+const TRUSTED_DIGITS = 18n;
+const COMPARED_DIGITS = 30;
 /** A deeper value may be cyclic. */
 const MAX_SEARCHED_DEPTH = 20;
 
@@ -39,7 +42,29 @@ function isExact(token: string): boolean {
   const digits = significantDigits(token);
   if (/^-?\d+\.0+$/.test(token)) return Number.isSafeInteger(number);
   if (digits === significantDigits(String(number))) return true;
-  return digits.length <= MAX_DIGITS && digits === significantDigits(number.toPrecision(digits.length));
+  if (digits.length > MAX_DIGITS) return false;
+  return digits === significantDigits(number.toPrecision(digits.length)) || isNearFraction(token, number);
+}
+
+/** Whether the token is a fraction that differs from its double by less than one part in 10^18. */
+function isNearFraction(token: string, number: number): boolean {
+  const [given, exponent] = decimalOf(token);
+  if (exponent >= 0 || number === 0) return false;
+  const [stored, storedExponent] = decimalOf(number.toPrecision(COMPARED_DIGITS));
+  const lowest = Math.min(exponent, storedExponent);
+  const a = given * 10n ** BigInt(exponent - lowest);
+  const b = stored * 10n ** BigInt(storedExponent - lowest);
+  return (a > b ? a - b : b - a) * 10n ** TRUSTED_DIGITS < b;
+}
+
+/** Returns the significant digits of a number, and the power of ten by which they are multiplied. */
+function decimalOf(number: string): readonly [digits: bigint, exponent: number] {
+  const [mantissa = '', exponent = '0'] = number.split(/[eE]/);
+  const [whole = '', fraction = ''] = mantissa.split('.');
+  const digits = significantDigits(mantissa);
+  const all = whole + fraction;
+  const trailingZeros = all.length - all.lastIndexOf(digits) - digits.length;
+  return [BigInt(digits), Number(exponent) - fraction.length + trailingZeros];
 }
 
 function significantDigits(number: string): string {
