@@ -35,6 +35,14 @@ export function compileSchema(given: object): ValidateFunction {
   return validate;
 }
 
+/** Compiles a schema that {@link compileSchema} has accepted into a slower validator, which reports all errors. */
+export function compileForAllErrors(given: object): ValidateFunction {
+  const options = { validateSchema: false, addUsedSchema: true, allErrors: true };
+  return inDialect(compilableCopy(given), (dialect, schema) =>
+    withExtensions(createCompiler(dialect, options), schema).compile(schema),
+  );
+}
+
 export interface SubschemaFinder {
   /** Returns the validator of the subschema with this URI. */
   readonly find: (uri: string) => ValidateFunction | undefined;

@@ -1,5 +1,6 @@
 import { types } from 'node:util';
-import { compileSchema } from './json-schemas.js';
+import type { ErrorObject, ValidateFunction } from 'ajv';
+import { compileForAllErrors, compileSchema } from './json-schemas.js';
 import { privateCopy } from './private-copy.js';
 import { ajvMismatch, asynchronous, RefinementError, standardMismatch, type Issue } from './schema-errors.js';
 import type { Validation } from './schema-keywords.js';
@@ -20,6 +21,19 @@ interface Standard {
     ): { readonly value?: unknown; readonly issues?: readonly Issue[] } | Promise<unknown>;
   };
   safeParse?(value: unknown): unknown;
+}
+
+/** Only a dry run asks for more than the first mismatch, so the others are found on demand. */
+const laterMismatches = new WeakMap<object, () => Error[]>();
+
+/** Returns the other mismatches of the value for which a check has thrown this error. */
+export function mismatchesAfter(error: unknown): Error[] {
+  return laterMismatches.get(error as object)?.() ?? [];
+}
+
+function followedBy(error: Error, others: () => Error[]): Error {
+  laterMismatches.set(error, others);
+  return error;
 }
 
 /** Returns a check that never changes its argument, which may be a row that the transaction is about to save. */
@@ -45,8 +59,11 @@ function standardCheck(schema: Standard, copy: (value: unknown) => unknown): Che
       if (standard.vendor === 'zod') refuseThrown(schema, copy(value));
       throw error;
     }
-    if (result.issues === undefined) return result.value;
-    throw standardMismatch(schema, given, result.issues[0]);
+    const { issues } = result;
+    if (issues === undefined) return result.value;
+    throw followedBy(standardMismatch(schema, given, issues[0]), () =>
+      Array.from(issues, (issue) => standardMismatch(schema, given, issue)).slice(1),
+    );
   };
 }
 
@@ -62,9 +79,29 @@ function refuseThrown(schema: Standard, value: unknown): void {
 function jsonCheck(schema: object): Check {
   const validate = compileSchema(schema);
   const fallback: unknown = Reflect.get(schema, 'default');
+  let validateAll: ValidateFunction | undefined;
   return (value, validation = {}) => {
     if (value === undefined && fallback !== undefined) return structuredClone(fallback);
     if (validate.call(validation, value)) return value;
-    throw ajvMismatch(validate.errors!);
+    throw followedBy(ajvMismatch(validate.errors!), () => {
+      (validateAll ??= compileForAllErrors(schema)).call(validation, value);
+      return byFault(validateAll.errors ?? [])
+        .slice(1)
+        .map((errors) => ajvMismatch(errors));
+    });
   };
+}
+
+/** The errors of a keyword's subschemas precede the keyword's own error, and describe one fault together with it. */
+function byFault(errors: readonly ErrorObject[]): ErrorObject[][] {
+  const faults: ErrorObject[][] = [];
+  for (const error of errors.toReversed()) {
+    const outer = faults.at(-1)?.at(-1);
+    const isPart =
+      /^(anyOf|oneOf|contains|propertyNames)$/.test(outer?.keyword ?? '') &&
+      `${error.instancePath}/`.startsWith(`${outer!.instancePath}/`);
+    if (isPart) faults.at(-1)!.unshift(error);
+    else if (error.keyword !== 'if') faults.push([error]);
+  }
+  return faults.reverse();
 }

@@ -5,6 +5,8 @@ import { InvalidCallError } from '../wire/limit-error.js';
 import { encodeKey } from '../storage/keys.js';
 import { allSchemas, named, type Catalog } from '../definition/catalog.js';
 import { addDefaults } from '../definition/defaults.js';
+import { isPlainObject } from '../definition/structure.js';
+import { mismatchesAfter } from '../definition/value-check.js';
 import { checkKey, readRow } from './fitting.js';
 import { pathText } from './foreign-fields.js';
 import { decodeRow, upgradeRow } from './rows.js';
@@ -14,6 +16,7 @@ import type { Load } from '../wire/index.js';
 import type { LoadCounts } from '../wire/repair-types.js';
 
 const MAX_UNKNOWN_FIELDS = 20;
+const MAX_FAULTS_OF_ROW = 50;
 
 export const NO_ADMINISTRATOR = 'only root and the user of the node may repair data';
 
@@ -53,8 +56,8 @@ function isConflict(error: unknown): error is { readonly unique: unknown } {
 /**
  * Writes rows through the migrations and indexes of this node's code.
  * @param written called for each row that is written
- * @param skipped if set, a row that does not fit the schema is left out, and passed to this function, even if
- * the table would keep its own row
+ * @param skipped if set, a row that does not fit the schema is left out, and each of its faults is passed to this
+ * function, even if the table would keep its own row
  */
 export function load(
   transaction: Transaction,
@@ -84,14 +87,9 @@ export function load(
     keeper = keeperOf(at),
   ): boolean => {
     if (skipped === undefined) return false;
-    try {
-      schema.check?.(row, () => stored && decodeRow(schema, stored), keeper);
-      checkKey(schema, key, row);
-      return false;
-    } catch (error) {
-      skipped(at, describe(error).message);
-      return true;
-    }
+    const faults = faultsOf(schema, key, row, () => stored && decodeRow(schema, stored), keeper);
+    for (const fault of faults.slice(0, MAX_FAULTS_OF_ROW)) skipped(at, fault);
+    return faults.length > 0;
   };
   const write = (key: string, stored: string | undefined, row: unknown, at: number): void => {
     table.replace(key, stored, row, keeperOf(at));
@@ -130,4 +128,34 @@ export function load(
   );
   for (const [key, [row, at]] of postponed) refusing(() => write(key, undefined, row, at), at);
   return unknownFields.size === 0 ? counts : { ...counts, unknownFields: [...unknownFields] };
+}
+
+/** Returns all reasons why a row does not fit its table, whereas a write names only the first one. */
+function faultsOf(
+  schema: TableSchema,
+  key: string,
+  row: unknown,
+  stored: () => unknown,
+  keeper: ((path: readonly string[]) => boolean) | undefined,
+): string[] {
+  const faults: string[] = [];
+  const unknown = new Set<string>();
+  const note = (path: readonly string[]): boolean => {
+    unknown.add(`/${path.join('/')} is unknown to the schema`);
+    return true;
+  };
+  try {
+    schema.check?.(row, stored, keeper ?? note);
+    checkKey(schema, key, row);
+  } catch (error) {
+    faults.push(...[error, ...mismatchesAfter(error)].map((each) => describe(each).message));
+    // Unless the schema is strict, the check looks for unknown fields only in a row without other faults.
+    if (keeper === undefined && isPlainObject(row)) {
+      const old: object = Object(attempt(stored));
+      for (const [name, value] of Object.entries(row))
+        if (value !== undefined && schema.lacksField?.(name) === true && !Object.hasOwn(old, name))
+          note([name]);
+    }
+  }
+  return [...new Set([...faults, ...unknown])];
 }

@@ -54,7 +54,7 @@ export interface LoadCounts {
   unchanged: number;
   /** The number of rows that were skipped because the table contains a different row with the same key. */
   kept: number;
-  /** The paths of up to 20 fields that the schema does not know, and that rows with a `shape` have kept. */
+  /** The paths of up to 20 fields that the schema does not know, and that the rows have kept. */
   unknownFields?: readonly string[];
 }
 
@@ -69,7 +69,7 @@ export interface LoadTrial extends LoadCounts {
   readonly uniqueValues: readonly (readonly (readonly [fields: string, values: string])[])[];
   /** The indexes of the rows that would give up a unique value. */
   readonly releasing: readonly number[];
-  /** The rows that `skipInvalid` has skipped, by their indexes. A node of 0.1.10 skips none, and fails instead. */
+  /** The faults of the rows that `skipInvalid` has skipped, each with the index of its row. A row may have several. */
   readonly invalid?: readonly (readonly [at: number, reason: string])[];
 }
 
