@@ -175,12 +175,19 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
       await says('coterie import app users .', /^failed: .*cannot read \.: /);
       await says(
         'coterie export app users | head -1',
-        /^{"key":0,"row":{"mail":"0@example.org",.*"shape":0}\n/,
+        /^{"key":0,"row":{"mail":"0@example.org",.*"shape":0,"table":"app.users"}\n/,
+      );
+      const flat = `echo '{"id":"7","mail":"flat@example.org","joined":"2026-03-01"}' | coterie import app users --key id --any-key`;
+      await says(flat, /^failed: .*"joined" is a string, and in the table's rows a Date.*--type joined=date/);
+      await says(
+        `${flat} --type joined=date`,
+        /^Added 1 row[^]*line 1: the key is a string, and in other rows a number/,
       );
       await says(
-        `echo '{"id":"7","mail":"flat@example.org","joined":"2026-03-01"}' | coterie import app users --key id --any-key`,
-        /^Added 1 row[^]*line 1: the key is a string, and in other rows a number[^]*"joined" is a string, and in other rows a Date/,
+        `coterie sql app 'SELECT _key, upper(mail) AS mail FROM users WHERE _key = 9' --json | coterie import app users --key _key --merge`,
+        /^Changed 1 row\. Equal already: 0\./,
       );
+      assert.deepEqual(await client.call('idsOf', '9@EXAMPLE.ORG'), [9]);
       await says(
         `coterie set-row app users 8 '"oops"'`,
         /warning: the row is a string, and in other rows an object/,

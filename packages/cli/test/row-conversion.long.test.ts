@@ -167,7 +167,7 @@ describe('the conversion of imported text', () => {
       ['46085', z.date(), /days, seconds or milliseconds/],
       ['2026-02-30', z.date(), /does not exist/],
       ['2026-03-04 08:07:00', z.date(), /no time zone.*--type v=utc/],
-      ['2026-03-04 08:07:00.000001+00', z.date(), /milliseconds.*--type v=date/],
+      ['2026-03-04 08:07:00.000001+00', z.date(), /milliseconds.*--cut-times/],
       ['19,99', z.number(), /decimals or thousands/],
       ['1.234', z.number(), /decimals or thousands.*--type v=number/],
       ['9007199254740993', z.number(), /would be rounded/],
@@ -281,7 +281,8 @@ describe('a CSV file', () => {
       ['id,a,a\n1,2,3', 1, /two columns "a"/],
       ['id,__proto__\n1,2', 1, /__proto__/],
       ['id;a,b\n1;2,3', 1, /"," or by ";"/],
-      ['Devices,\nid,a\n1,2', 2, /remove any title/],
+      ['Devices,\nid,a\n1,2', 1, /remove any title/],
+      ['id,\n1,2', 2, /column 2, which has no name/],
       ['id,a\n1,2\nid,a', 3, /repeats the header/],
       ['id,a\n,2', 2, /no key in the field "id"/],
     ] as const)
@@ -292,7 +293,9 @@ describe('a CSV file', () => {
     const bad = new BadRows();
     const file = 'id;n;m\na;1,5;1\nb;1;1\nc;2,5;1\nb;1;1\nd;1;3,5';
     const schema = z.object({ id: z.string(), n: z.number(), m: z.number() });
-    assert.equal((await read(file, schema, [], { onBadRow: (error) => bad.add(error) })).length, 1);
+    const rows = await read(file, schema, [], { onBadRow: (...errors) => bad.add(...errors) });
+    for (const { faults } of rows) if (faults !== undefined) bad.add(...faults);
+    assert.equal(bad.count, 4);
     assert.match(
       bad.report('f').join('\n'),
       /^f, line 2: the field "n".*\n {2}2 rows of this kind, on lines 2, 4\nf, line 5: the key "b".*\nf, line 6: the field "m".*$/,

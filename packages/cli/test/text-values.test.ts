@@ -82,9 +82,9 @@ describe('A text that is read as another type', () => {
     refuses(booleanOf, ['', 'untrue', 'today', '10', '01', 'none'], /not a boolean/);
   });
 
-  it('is JSON only if no number in it would be rounded', () => {
+  it('is JSON only if it is plain data', () => {
     assert.deepEqual(jsonOf('{"a":[1,"b"]}'), { a: [1, 'b'] });
     refuses(jsonOf, ['a,b'], /not JSON/);
-    refuses(jsonOf, ['[9007199254740993]', '[0.1234567890123456789]'], /cannot be stored/);
+    refuses(jsonOf, ['{"__proto__":1}'], /cannot be stored/);
   });
 });

@@ -1,6 +1,9 @@
-import type { ValueType } from '@coterie/sdk/define';
+import { parsePlainJson, type ValueType } from '@coterie/sdk/define';
+import { attempt } from '@coterie/sdk/internal';
 import { usage } from '../engines/defined-engine.js';
 import { startOf } from '../graphemes.js';
+import { CellMeanings, type Cell } from './cell-meanings.js';
+import { digitsOf, withoutMarks } from './number-texts.js';
 import { TextError, bigintOf, booleanOf, dateOf, jsonOf, numberOf } from './text-values.js';
 
 const NAMED_TYPES = ['date', 'utc', 'number', 'bigint', 'boolean', 'json', 'string'];
@@ -14,7 +17,7 @@ type Fields = Record<string, unknown>;
 interface Column {
   readonly name: string;
   readonly path: readonly string[];
-  readonly cell: string | null;
+  readonly cell: Cell;
 }
 
 /** A field cannot be converted. All errors of one `kind` have the same remedy. */
@@ -22,6 +25,9 @@ export class FieldError extends Error {
   constructor(
     message: string,
     readonly kind: string,
+    readonly field: string,
+    /** Whether the remedy may also change the meaning of earlier rows. */
+    readonly concernsFile = false,
   ) {
     super(message);
   }
@@ -29,14 +35,25 @@ export class FieldError extends Error {
 
 /** Where a value comes from. */
 export interface Source {
-  /** In CSV every value is text, so text does not show that a string is meant. */
-  readonly isCsv?: boolean;
+  /** Set for CSV. There every value is text, so text does not show that a string is meant. */
+  readonly separator?: string | undefined;
   /** Whether the row comes from another tool, which may write names in another case, and null for a missing field. */
   readonly isForeign?: boolean | undefined;
-  /** Whether a point in a number may group thousands. */
-  readonly mayGroup?: boolean;
-  /** Whether the JSON had integers beyond the range of a number, which have been read as bigints. */
-  readonly hasLongIntegers?: boolean;
+  /** Whether numbers may be marked, because a double would lose some of their digits. */
+  readonly isMarked?: boolean;
+  /** Whether the fields are merged into a row. A field without a value is then set to undefined, which removes it. */
+  readonly isMerge?: boolean | undefined;
+  /** The path of the innermost list that contains the value. */
+  readonly listPath?: string;
+  /** If set, it receives the faults, and each field at fault keeps its text. */
+  readonly faults?: FieldError[] | undefined;
+}
+
+export interface ConversionOptions {
+  readonly meanings?: CellMeanings;
+  /** Whether all times may lose the digits beyond milliseconds. */
+  readonly cutsTimes?: boolean | undefined;
+  readonly warn?: (message: string) => void;
 }
 
 /** Reads the values of `--type`. @throws CoterieError COTERIE_E_USAGE */
@@ -52,6 +69,9 @@ export function namedTypesOf(flags: readonly string[]): Map<string, string> {
 
 /** Converts the text in rows to the types that the table's schema wants, or that the user has named. */
 export class Conversion {
+  readonly meanings: CellMeanings;
+  /** Whether a number may become a string, which needs the number's own digits. */
+  readonly keepsDigits: boolean;
   private readonly unused: Set<string>;
   private readonly paths = new Map<string, readonly string[]>();
   private readonly cut = new Set<string>();
@@ -60,8 +80,10 @@ export class Conversion {
   constructor(
     private readonly rowType: ValueType = {},
     private readonly named: ReadonlyMap<string, string> = new Map(),
-    private readonly warn: (message: string) => void = () => undefined,
+    private readonly options: ConversionOptions = {},
   ) {
+    this.meanings = options.meanings ?? new CellMeanings();
+    this.keepsDigits = [...named.values()].includes('string');
     this.unused = new Set(named.keys());
   }
 
@@ -74,14 +96,11 @@ export class Conversion {
   ofJson(row: unknown, source: Source = {}): unknown {
     const { types, fields, items } = this.rowType;
     const isUntyped = (types ?? fields ?? items) === undefined && this.named.size === 0;
-    return isUntyped && source.hasLongIntegers !== true ? row : this.converted(row, this.rowType, '', source);
+    return isUntyped && source.isMarked !== true ? row : this.converted(row, this.rowType, '', source);
   }
 
-  /**
-   * Builds a row from the cells of a CSV record. A cell is null if it is empty and has no quotes.
-   * @throws FieldError
-   */
-  ofCells(cells: readonly (readonly [column: string, cell: string | null])[], source: Source): Fields {
+  /** Builds a row from the cells of a CSV record. @throws FieldError */
+  ofCells(cells: readonly (readonly [column: string, cell: Cell])[], source: Source): Fields {
     const columns = cells.map(([name, cell]) => ({ name, cell, path: this.pathOf(name) }));
     return this.ofColumns(columns, this.rowType, 0, source);
   }
@@ -126,30 +145,46 @@ export class Conversion {
         throw new TypeError(
           `the columns ${group.map((each) => each.name).join(' and ')} fill the same field. Remove one of them`,
         );
-      const mayBeAbsent = type.isOptional === true || type.types?.includes('null') === true;
+      // A merge must keep the fields of an object that have no column.
+      const mayBeAbsent =
+        source.isMerge !== true && (type.isOptional === true || type.types?.includes('null') === true);
       let value: unknown;
       if (whole !== undefined) value = this.ofCell(whole.cell, type, whole.name, source);
-      else if (mayBeAbsent && group.every(({ cell }) => cell === null))
-        value = this.ofCell(null, type, name, source);
+      else if (mayBeAbsent && group.every(({ cell }) => this.isNull(cell)))
+        value = type.types?.includes('null') === true ? null : undefined;
       else value = this.ofColumns(group, type, depth + 1, source);
-      if (value !== undefined) object[name] = value;
+      if (value !== undefined || source.isMerge === true) object[name] = value;
     }
     return object;
   }
 
-  private ofCell(cell: string | null, type: ValueType, path: string, source: Source): unknown {
-    if (cell !== null && cell !== '') return this.converted(cell, type, path, source);
+  /** PostgreSQL and SQLite write NULL as an empty cell without quotes. */
+  private isNull(cell: Cell): boolean {
+    return (cell.text === '' && !cell.isQuoted) || this.meanings.isNullWord(cell);
+  }
+
+  private ofCell(cell: Cell, type: ValueType, path: string, source: Source): unknown {
     this.unused.delete(path);
-    const named = this.named.get(path);
+    const { text, isQuoted } = cell;
     const { types, isOptional } = type;
-    const isText = named === undefined ? (types?.includes('string') ?? true) : named === 'string';
-    if (cell === '' && isText) return '';
+    const named = this.named.get(path);
+    const takesText = named === undefined ? (types?.includes('string') ?? true) : named === 'string';
+    if (text !== '' && !this.meanings.isNullWord(cell)) {
+      const mayBeNull = isOptional === true || (types?.includes('null') ?? true);
+      const doubt = this.meanings.doubtOf(cell, { hasTabs: source.separator === '\t', mayBeNull, takesText });
+      if (doubt === undefined) return this.converted(text, type, path, source);
+      // JSON would double the backslashes, which are the point here.
+      const message = `the field "${path}" has '${startOf(text, MAX_QUOTED_CHARS)}', which ${doubt}`;
+      return failed(new FieldError(message, `${path} ${doubt}`, path, true), text, source);
+    }
+    const isEmptyText = text === '' && takesText;
+    if (isEmptyText && (isQuoted || this.meanings.hasNullWord)) return '';
     if (types?.includes('null') === true) return null;
     if (isOptional === true) return undefined;
-    if (isText) return '';
+    if (isEmptyText) return '';
     if (types === undefined) return null;
-    const message = `the field "${path}" is empty, and the schema requires a value. Fill it in, or make the field optional`;
-    throw new FieldError(message, message);
+    const message = `the field "${path}" is ${text === '' ? 'empty' : 'null'}, and the schema requires a value. Fill it in, or make the field optional`;
+    return failed(new FieldError(message, message, path), text, source);
   }
 
   private converted(value: unknown, type: ValueType, path: string, source: Source): unknown {
@@ -160,27 +195,31 @@ export class Conversion {
       const result = this.scalar(value as string | number | bigint, type, path, source);
       // A cell, or a column of SQLite, can hold JSON, whose own parts are converted in turn.
       return typeof result === 'object' && result !== null
-        ? this.withParts(result, type, path, { isForeign: source.isForeign })
+        ? this.withParts(result, type, path, { ...source, separator: undefined })
         : result;
     } catch (error) {
       if (!(error instanceof TextError)) throw error;
-      const text =
-        typeof value === 'string'
-          ? JSON.stringify(startOf(value, MAX_QUOTED_CHARS))
-          : startOf(String(value), MAX_QUOTED_CHARS);
-      const remedy =
-        { utc: 'if the times are in UTC, add', date: 'add' }[error.acceptedAs ?? ''] ?? 'else add';
+      const digits = digitsOf(value);
+      const start = startOf(digits ?? String(value), MAX_QUOTED_CHARS);
+      const text = typeof value === 'string' && digits === undefined ? JSON.stringify(start) : start;
+      const remedy = error.acceptedAs === 'utc' ? 'if the times are in UTC, add' : 'else add';
       const flag = error.acceptedAs === undefined ? '' : `, or ${remedy} --type ${path}=${error.acceptedAs}`;
-      throw new FieldError(
-        `the field "${path}" has ${text}, which ${error.message}${flag}`,
-        `${path} ${error.message}`,
-      );
+      const message =
+        path === ''
+          ? `the row is ${text}, which ${error.message}`
+          : `the field "${path}" has ${text}, which ${error.message}${flag}`;
+      return failed(new FieldError(message, `${path} ${error.message}`, path), digits ?? value, source);
     }
   }
 
   private withParts(value: object, type: ValueType, path: string, source: Source): object {
     const { fields, items = {} } = type;
-    if (Array.isArray(value)) return value.map((item) => this.converted(item, items, path, source));
+    if (Array.isArray(value)) {
+      // A merge replaces a list as a whole.
+      const inList = { ...source, isMerge: false, listPath: path };
+      return value.map((item) => this.converted(item, items, path, inList));
+    }
+    if (value instanceof Set || value instanceof Map) return withoutMarks(value) as object;
     if (Object.getPrototypeOf(value) !== Object.prototype) return value;
     const object = value as Fields;
     const isForeign = source.isForeign === true;
@@ -192,21 +231,30 @@ export class Conversion {
         isForeign && result === null && own.isOptional === true && own.types?.includes('null') === false;
       if (isAbsent || name !== given) delete object[given];
       if (!isAbsent) object[name] = result;
+      else if (source.isMerge === true) object[name] = undefined;
     }
     return object;
   }
 
-  private scalar(
-    value: string | number | bigint,
-    { types }: ValueType,
-    path: string,
-    source: Source,
-  ): unknown {
-    const named = this.named.get(path);
-    if (typeof value === 'bigint' && named === undefined) {
-      if (source.hasLongIntegers !== true || types?.includes('bigint') === true) return value;
-      throw new TextError('would be rounded as a number. Export it as a string', 'bigint');
+  private scalar(value: string | number | bigint, type: ValueType, path: string, source: Source): unknown {
+    const { types } = type;
+    // The items of a list share its path, but only the list itself is to be read as JSON.
+    const named =
+      this.named.get(path) === 'json' && source.listPath === path ? undefined : this.named.get(path);
+    const digits = digitsOf(value);
+    if (digits !== undefined) {
+      if (named === 'string') return digits;
+      const number = attempt(() => parsePlainJson(digits, { exact: true }) as number);
+      if (number !== undefined) return this.scalar(number, type, path, source);
+      if (named === undefined ? types?.includes('bigint') === true : named === 'bigint')
+        return bigintOf(digits);
+      const isBigint = /^-?\d+$/.test(digits) && types?.includes('string') !== true;
+      throw new TextError(
+        'would be rounded as a number. Export it as a string',
+        isBigint ? 'bigint' : 'string',
+      );
     }
+    if (typeof value === 'bigint' && named === undefined) return value;
     if (typeof value === 'number' && (named === 'number' || named === 'json')) return value;
     const isOnlyList =
       types?.includes('array') === true && types.every((each) => each === 'array' || each === 'null');
@@ -214,9 +262,9 @@ export class Conversion {
       throw new TextError(
         'is not a list in JSON, such as ["a","b"]. If it is an array of PostgreSQL, export the table as JSON, with row_to_json',
       );
-    if (named !== undefined) return this.read(String(value), named, path, source);
+    if (named !== undefined) return this.read(value, named, path, source);
     const isOwnType = types?.includes(typeof value) ?? true;
-    if (types === undefined || (isOwnType && source.isCsv !== true)) return value;
+    if (types === undefined || (isOwnType && source.separator === undefined)) return value;
     const wanted = types.filter((each) => CONVERTIBLE.includes(each));
     if (typeof value === 'string' && types.some((each) => each === 'object' || each === 'array'))
       if ((wanted.length === 0 && !isOwnType) || /^\s*[[{]/.test(value)) wanted.push('json');
@@ -224,7 +272,7 @@ export class Conversion {
     let failure: TextError | undefined;
     for (const each of wanted)
       try {
-        readings.set(each, this.read(String(value), each, path, source));
+        readings.set(each, this.read(value, each, path, source));
       } catch (error) {
         failure ??= error as TextError;
       }
@@ -234,25 +282,41 @@ export class Conversion {
         `the schema accepts as ${names.join(' and as ')}. Choose with --type ${path}=${names[0]} or ${path}=${names[1]}`,
       );
     if (names.length === 1) return readings.get(names[0]!);
+    if (typeof value === 'number' && wanted.length === 0 && types.includes('string'))
+      throw new TextError('is a number, and the schema wants a string. Put it in quotes', 'string');
     // The schema itself names the fault of a value that is no candidate for a conversion.
     if (failure === undefined || types.includes('enum')) return value;
     throw failure;
   }
 
-  private read(whole: string, type: string, path: string, { mayGroup }: Source): unknown {
-    if (type === 'string') return whole;
-    const text = whole.trim();
+  private read(value: string | number | bigint, type: string, path: string, source: Source): unknown {
+    if (type === 'string') return String(value);
+    const text = String(value).trim();
     const isNamed = this.named.has(path);
-    if (type === 'number') return numberOf(text, mayGroup === true && !isNamed);
-    if (type === 'bigint') return bigintOf(text);
+    // Spreadsheets avoid the comma as a separator in the countries in which it marks decimals.
+    if (type === 'number') return numberOf(text, (source.separator ?? ',') !== ',' && !isNamed);
+    // Such a large number was written with an exponent, and its last digits are not known.
+    const isRounded = typeof value === 'number' && !Number.isSafeInteger(value);
+    if (type === 'bigint') return bigintOf(isRounded ? value.toExponential() : text);
     if (type === 'boolean') return booleanOf(text);
-    if (type === 'json') return jsonOf(text);
+    if (type === 'json') {
+      const json = jsonOf(text, this.keepsDigits);
+      return digitsOf(json) === undefined ? json : numberOf(text);
+    }
+    const { cutsTimes, warn } = this.options;
     const onCut = (): void => {
-      if (!this.cut.has(path)) this.warn(`the times in the field "${path}" are cut to milliseconds`);
+      if (!this.cut.has(path)) warn?.(`the times in the field "${path}" are cut to milliseconds`);
       this.cut.add(path);
     };
-    return dateOf(text, { isUtc: type === 'utc', onCut: isNamed ? onCut : undefined });
+    return dateOf(text, { isUtc: type === 'utc', onCut: isNamed || cutsTimes === true ? onCut : undefined });
   }
+}
+
+/** Throws the error, unless the source collects its faults. */
+function failed(error: FieldError, value: unknown, { faults }: Source): unknown {
+  if (faults === undefined) throw error;
+  faults.push(error);
+  return value;
 }
 
 /** Returns the declared field with this name, or else the only one whose name differs just in case. */

@@ -1,7 +1,8 @@
 /* Reads CSV as spreadsheets and databases save it. Only this module loads the parser. */
 import { CsvError, parse, type Parser } from 'csv-parse';
 import { startOf } from '../graphemes.js';
-import { LineError } from './json-values.js';
+import type { Cell } from './cell-meanings.js';
+import { CopyError, LineError } from './json-values.js';
 
 const MAX_RECORD_CHARS = 16 * 1024 * 1024;
 const SEPARATOR_LINE = /^"?sep=(.)"?(?=[\r\n])/i;
@@ -11,9 +12,15 @@ const FAULTS: Readonly<Record<string, string>> = {
 };
 const STRAY_QUOTE =
   'a cell has a quote in the wrong place. Begin and end the whole cell with a quote, and double each quote inside it';
+const QUOTES_ADVICE = 'If the quotes in this file are part of the text, add --treat quotes=text';
+const JOINED_LINES = `a quote joins this line with others that look like rows. ${QUOTES_ADVICE}. If the cell really contains tabs and line breaks, save the file with commas`;
+export const HEADER_ADVICE = 'The first line must be the header, so remove any title above it';
 
-/** A cell is null if it is empty and has no quotes, which is how PostgreSQL and SQLite write NULL. */
-type Cell = string | null;
+export interface CsvOptions {
+  readonly hasLiteralQuotes: boolean;
+  /** Returns the fault of the header, if it has one. */
+  readonly headerFault: (columns: readonly string[]) => string | undefined;
+}
 
 export interface CsvRecord {
   /** Where it begins, from 1. */
@@ -33,9 +40,10 @@ export interface CsvRecord {
 export async function* csvRecords(
   head: string,
   texts: AsyncIterable<string>,
+  { hasLiteralQuotes, headerFault }: CsvOptions,
 ): AsyncGenerator<CsvRecord, void> {
   const declared = SEPARATOR_LINE.exec(head)?.[1];
-  const separator = declared ?? separatorOf(head);
+  const separator = declared ?? separatorOf(hasLiteralQuotes ? head : head.replaceAll(/"[^"]*"/g, '_'));
   // Text is kept as it is, unless even the header has a space after each separator.
   const [, ...names] = head
     .trimStart()
@@ -43,13 +51,18 @@ export async function* csvRecords(
     .split(separator);
   const ltrim = separator !== '\t' && names.length > 0 && names.every((name) => name.startsWith(' '));
   let columns: readonly string[] | undefined;
-  for await (const [line, cells] of recordsOf(texts, separator, ltrim)) {
+  for await (const [line, cells] of recordsOf(texts, separator, ltrim, hasLiteralQuotes)) {
+    // Many programs write tabs and never quote, so two cells that begin with a quote would swallow the rows between them.
+    if (separator === '\t' && cells.some(({ text }) => text.includes('\t') && /[\r\n]/.test(text)))
+      throw new CopyError(line, JOINED_LINES);
     if ((declared !== undefined && line === 1) || cells.every(isBlank)) continue;
-    if (columns === undefined) columns = columnsOf(line, cells);
-    else {
+    if (columns === undefined) {
+      const fault = headerFault((columns = columnsOf(line, cells)));
+      if (fault !== undefined) throw new LineError(line, fault);
+    } else {
       const header = columns;
       const chars = cells.reduce(
-        (sum, cell, at) => sum + (cell?.length ?? 0) + (header[at]?.length ?? 0) + 6,
+        (sum, cell, at) => sum + cell.text.length + (header[at]?.length ?? 0) + 6,
         0,
       );
       yield { line, chars, separator, cells: () => paired(header, cells) };
@@ -61,20 +74,23 @@ async function* recordsOf(
   texts: AsyncIterable<string>,
   delimiter: string,
   ltrim: boolean,
+  hasLiteralQuotes: boolean,
 ): AsyncGenerator<readonly [line: number, cells: Cell[]], void> {
   const records: (readonly [number, Cell[]])[] = [];
   let line = 1;
   const parser: Parser = parse({
     delimiter,
     ltrim,
+    quote: hasLiteralQuotes ? null : '"',
     record_delimiter: ['\r\n', '\n', '\r'],
     relax_column_count: true,
     max_record_size: MAX_RECORD_CHARS,
-    cast: (text, { quoting }) => (text === '' && !quoting ? null : text),
+    cast: (text, { quoting }): Cell => ({ text, isQuoted: quoting }),
     // A stream would discard the records that it holds when it meets a fault.
-    on_record(cells: Cell[]) {
+    on_record(record: unknown[]) {
+      const cells = record as Cell[];
       records.push([line, cells]);
-      line += cells.reduce((sum, cell) => sum + (cell?.match(/\r\n?|\n/g)?.length ?? 0), 1);
+      line += cells.reduce((sum, cell) => sum + (cell.text.match(/\r\n?|\n/g)?.length ?? 0), 1);
       return null;
     },
   });
@@ -83,7 +99,12 @@ async function* recordsOf(
   async function* fed(feed: (done: (error?: Error | null) => void) => void): ReturnType<typeof recordsOf> {
     const error = await new Promise<Error | null | undefined>(feed);
     yield* records.splice(0);
-    if (error instanceof CsvError) throw new LineError(line, FAULTS[error.code] ?? STRAY_QUOTE);
+    if (error instanceof CsvError) {
+      const fault = FAULTS[error.code] ?? STRAY_QUOTE;
+      throw delimiter === '\t' && !hasLiteralQuotes
+        ? new CopyError(line, `${fault}. ${QUOTES_ADVICE}`)
+        : new LineError(line, fault);
+    }
     if (error) throw error;
   }
   for await (const text of texts) yield* fed((done) => parser.write(text, done));
@@ -91,19 +112,19 @@ async function* recordsOf(
 }
 
 function separatorOf(head: string): string {
-  const lines = head.replaceAll(/"[^"]*"/g, '_').split(/\r\n?|\n/);
+  const lines = head.split(/\r\n?|\n/);
   const at = lines.findIndex((line) => /[^\s,;]/.test(line));
   const found = [',', ';', '\t'].filter((separator) => lines[at]?.includes(separator));
   if (found.length > 1)
     throw new LineError(
       at + 1,
-      `the header may be separated by ${found.map((each) => JSON.stringify(each)).join(' or by ')}. Put quotes around the names that contain one of them`,
+      `the header may be separated by ${found.map((each) => JSON.stringify(each)).join(' or by ')}. Put quotes around the names that contain one of them. ${HEADER_ADVICE}`,
     );
   return found[0] ?? ',';
 }
 
 function columnsOf(line: number, cells: readonly Cell[]): string[] {
-  const columns = cells.map((cell) => cell?.trim() ?? '');
+  const columns = cells.map(({ text }) => text.trim());
   const seen = new Set<string>();
   for (const name of columns) {
     if (name === '__proto__') throw new LineError(line, 'a field cannot have the name __proto__');
@@ -122,7 +143,7 @@ function paired(columns: readonly string[], cells: readonly Cell[]): ReturnType<
     throw new TypeError(
       `it has ${cells.length} cells, and the header has ${columns.length}. The header must be the first line, and a cell that contains the separator needs quotes`,
     );
-  if (cells.every((cell, at) => (cell?.trim() ?? '') === columns[at]))
+  if (cells.every((cell, at) => cell.text.trim() === columns[at]))
     throw new TypeError('it repeats the header. Remove this line');
   const unnamed = cells.findIndex((cell, at) => columns[at] === '' && !isBlank(cell));
   if (unnamed >= 0)
@@ -132,7 +153,7 @@ function paired(columns: readonly string[], cells: readonly Cell[]): ReturnType<
   return columns.flatMap((column, at) => (column === '' ? [] : [[column, cells[at]!] as const]));
 }
 
-function isBlank(cell: Cell): boolean {
+function isBlank({ text }: Cell): boolean {
   // DOS ends a file with Ctrl-Z.
-  return cell === null || cell.trim() === '' || cell === '\x1a';
+  return text.trim() === '' || text === '\x1a';
 }

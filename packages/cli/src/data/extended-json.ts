@@ -2,7 +2,7 @@
  * The Extended JSON of MongoDB, in its relaxed and its canonical form. It writes a typed value as an object with one
  * `$` field.
  */
-import { parsePlainJson } from '@coterie/sdk/define';
+import { numberOrMarked } from './number-texts.js';
 
 /** No plain data stands for these. The last three are from Convex. */
 const UNSUPPORTED = new Set(
@@ -11,10 +11,11 @@ const UNSUPPORTED = new Set(
     .map((name) => `$${name}`),
 );
 const NON_FINITE = /^(NaN|-?Infinity)$/;
+const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
 
 /**
- * Rewrites Extended JSON in the notation of `coterie export`.
- * @throws TypeError or RangeError if a value would change
+ * Rewrites Extended JSON in the notation of `coterie export`. Its numbers may be marked.
+ * @throws TypeError if a value would change
  */
 export function fromExtendedJson(value: unknown, depth = 0): unknown {
   // `withTypes` refuses what is deeper.
@@ -63,9 +64,8 @@ function uuidOf(base64: unknown): string {
 
 function numberOf(type: string, text: string): unknown {
   if (NON_FINITE.test(text)) return { $: 'number', v: text };
-  const number = parsePlainJson(text, { exact: true });
-  if (typeof number !== 'number') throw unsupported(type);
-  return number;
+  if (!NUMBER.test(text)) throw unsupported(type);
+  return numberOrMarked(text);
 }
 
 function unsupported(type: string): TypeError {

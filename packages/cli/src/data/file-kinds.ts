@@ -6,7 +6,9 @@ export const BINARY_ADVICE =
 export const COPY_ADVICE =
   "Its backslashes are doubled, as by psql's \\copy, which also changes other rows: export with psql -At -c instead";
 
-export const PSQL_ADVICE = 'it is a table that psql has formatted: export with psql -At, or with psql --csv';
+export const CSV_COMMAND = "psql -c 'COPY t TO STDOUT CSV HEADER'";
+
+export const PSQL_ADVICE = `it is a table that psql has formatted: export with psql -At and row_to_json, or with ${CSV_COMMAND}`;
 
 /** @param head the beginning of a file */
 export function formatOf(head: string): 'json' | 'psql' | 'csv' {

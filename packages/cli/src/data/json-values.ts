@@ -26,6 +26,8 @@ export class LineError extends Error {
     message: string,
     /** Equal for faults that have the same remedy. */
     readonly kind?: string,
+    /** The path of the field at fault, with dots, and without the positions in arrays. */
+    readonly field?: string,
   ) {
     super(message);
   }

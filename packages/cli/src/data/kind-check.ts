@@ -1,7 +1,8 @@
 import { Flags, paint, printable } from '@coterie/cli-kit';
 import type { EngineAdmin, EngineInspector, TableRow } from '@coterie/sdk/define';
+import { describedTable } from './table-names.js';
 
-const SAMPLE_ROWS = 20;
+export const SAMPLE_ROWS = 20;
 const MAX_FIELDS = 1000;
 /** The samples disagree, so any kind may be meant. */
 const MIXED = '';
@@ -17,6 +18,8 @@ export const ANY_KEY_FLAG = Flags.boolean({
  * only evidence.
  */
 export class KindCheck {
+  /** The first rows of the table. */
+  readonly samples: TableRow[] = [];
   private readonly kinds = new Map<string, string>();
   private readonly storedKeys = new Set<string>();
   private hasSample = false;
@@ -29,9 +32,10 @@ export class KindCheck {
     const { items } = await inspector.rows(table, { limit: SAMPLE_ROWS });
     // The inspector shows rows in the shapes in which they are stored.
     for (const row of await Promise.all(items.map(({ key }) => admin.get(table, key))))
-      if (row !== undefined) check.learn(row);
+      if (row !== undefined) check.samples.push(row);
+    for (const row of check.samples) check.learn(row);
     // A table that declares its key checks each key itself, and its stored keys may be the wrong ones.
-    if ((await keyFieldsOf(admin, table)) === undefined)
+    if ((await describedTable(admin, table))?.key === undefined)
       for (const { key } of items) check.storedKeys.add(keyKindOf(key));
     return check;
   }
@@ -76,13 +80,6 @@ export class KindCheck {
   }
 }
 
-/** Returns undefined unless the table declares its key. */
-export async function keyFieldsOf(admin: EngineAdmin, table: string): Promise<readonly string[] | undefined> {
-  const { tables } = await admin.schema();
-  return (tables.findLast(({ name }) => name === table) ?? tables.find(({ storedAs }) => storedAs === table))
-    ?.key;
-}
-
 export function warning(message: string): void {
   process.stderr.write(`${paint.warn('warning')}: ${printable(message)}\n`);
 }
@@ -117,7 +114,7 @@ function keyKindOf(key: unknown): string {
   return Array.isArray(key) ? `[${key.map(kindOf).join(', ')}]` : kindOf(key);
 }
 
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   if (value === null || value === undefined) return String(value);
   if (typeof value !== 'object') return `a ${typeof value}`;
   if (Array.isArray(value)) return 'a list';

@@ -1,8 +1,8 @@
 import { CoterieError } from '@coterie/sdk';
-import type { EngineAdmin, LoadCounts, ValueType } from '@coterie/sdk/define';
+import type { EngineAdmin, LoadCounts, LoadTrial, ValueType } from '@coterie/sdk/define';
 import { LineError } from './json-values.js';
-import { renamingAdvice } from './row-advice.js';
 import type { NumberedRow } from './row-batches.js';
+import { foreignFieldFaults, refusals } from './row-refusals.js';
 import { SeenValues } from './seen-values.js';
 
 /** So many transactions are underway, so that the node need not wait for the file or the disks. */
@@ -21,10 +21,12 @@ export interface ImportOptions {
   readonly replace: boolean;
   readonly dryRun: boolean;
   readonly keepUnknown?: boolean | undefined;
+  /** How the lines of an export name this table. Only these lines keep unknown fields without `keepUnknown`. */
+  readonly exportedName?: string | undefined;
   /** Helps to explain why a row is refused. */
   readonly rowType?: ValueType | undefined;
-  /** If set in a dry run, it receives the fault of a single row, and the other rows are tried too. */
-  readonly onBadRow?: ((error: LineError) => void) | undefined;
+  /** If set in a dry run, it receives the faults of each bad row, and the other rows are tried too. */
+  readonly onBadRow?: ((...errors: LineError[]) => void) | undefined;
 }
 
 /** Writes rows to a table, or finds out what that would do. */
@@ -81,7 +83,7 @@ export class TableImport {
     if (conflicts.length + releasing.length > MAX_CONFLICTS) throw this.tooManyConflicts();
     const rows = [...releasing, ...conflicts];
     try {
-      if (!this.options.dryRun) return this.count(await admin.load(table, rows, options));
+      if (!this.options.dryRun) return this.count(await this.write(rows));
       const counted = await admin.tryLoad(table, releasing, options);
       this.count(await this.attempt(rows));
       this.counts.replaced -= counted.replaced;
@@ -109,10 +111,7 @@ export class TableImport {
 
   private async send(rows: readonly NumberedRow[]): Promise<void> {
     try {
-      const { dryRun, replace, keepUnknown } = this.options;
-      this.count(
-        await (dryRun ? this.attempt(rows) : this.admin.load(this.table, rows, { replace, keepUnknown })),
-      );
+      this.count(await (this.options.dryRun ? this.attempt(rows) : this.write(rows)));
     } catch (error) {
       const { at, unique, code, cause, message } = error as RowError;
       if (at !== undefined && unique !== undefined && this.options.replace) {
@@ -120,7 +119,7 @@ export class TableImport {
         return this.send(rows.toSpliced(at, 1));
       }
       if (at !== undefined) {
-        this.refuse(refusal(rows[at]!, message, this.options));
+        this.refuse(refusals(rows[at]!, [message], this.options.rowType));
         await this.sendHalves(rows.slice(0, at));
         return this.sendHalves(rows.slice(at + 1));
       }
@@ -128,7 +127,8 @@ export class TableImport {
         throw new CoterieError(code, `from line ${rows[0]!.line} on: ${message}`);
       if (!isTooLarge(error)) throw error;
       if (rows.length > 1) await this.sendHalves(rows);
-      else this.refuse(new LineError(rows[0]!.line, cause instanceof RangeError ? cause.message : message));
+      else
+        this.refuse(refusals(rows[0]!, [cause instanceof RangeError ? cause.message : message], undefined));
     }
   }
 
@@ -138,44 +138,76 @@ export class TableImport {
       if (half.length > 0) await this.send(half);
   }
 
-  private refuse(error: LineError): void {
-    if (this.options.onBadRow === undefined) throw error;
-    this.options.onBadRow(error);
+  private refuse(errors: readonly LineError[]): void {
+    if (this.options.onBadRow === undefined) throw errors[0]!;
+    this.options.onBadRow(...errors);
+  }
+
+  private async write(rows: readonly NumberedRow[]): Promise<LoadCounts> {
+    const { replace, keepUnknown } = this.options;
+    if (rows.some((row) => this.isForeign(row))) {
+      const trial = await this.admin.tryLoad(this.table, rows, { replace });
+      const [fault] = (await this.foreignFaults(rows, trial)).values();
+      if (fault !== undefined) throw fault;
+    }
+    return this.admin.load(this.table, rows, { replace, keepUnknown });
+  }
+
+  /** Whether the node would let the row keep unknown fields, although it must not. */
+  private isForeign({ shape, table }: NumberedRow): boolean {
+    const { keepUnknown, exportedName } = this.options;
+    return shape !== undefined && keepUnknown !== true && (table === undefined || table !== exportedName);
+  }
+
+  /** @param trial of all the rows */
+  private async foreignFaults(
+    rows: readonly NumberedRow[],
+    trial: LoadTrial,
+  ): Promise<Map<NumberedRow, LineError>> {
+    const foreign = rows.filter((row) => this.isForeign(row));
+    if (foreign.length === 0 || trial.unknownFields === undefined) return new Map();
+    if (foreign.length === rows.length) return foreignFieldFaults(foreign, trial.unknownFields);
+    // The table's own rows may be the ones that keep fields.
+    const { unknownFields = [] } = await this.admin
+      .tryLoad(this.table, foreign, { replace: this.options.replace, skipInvalid: true })
+      .catch((error: RowError) => (error.at === undefined ? Promise.reject(error) : trial));
+    return foreignFieldFaults(foreign, unknownFields);
   }
 
   private async attempt(rows: readonly NumberedRow[]): Promise<LoadCounts> {
-    const { replace, keepUnknown, onBadRow } = this.options;
+    const { replace, keepUnknown, onBadRow, rowType } = this.options;
     const trial = await this.admin.tryLoad(this.table, rows, {
       replace,
       keepUnknown,
       skipInvalid: onBadRow !== undefined,
     });
-    for (const [at, reason] of trial.invalid ?? [])
-      this.refuse(refusal(rows[at]!, `the row is invalid: ${reason}`, this.options));
+    const foreignFaults = await this.foreignFaults(rows, trial);
+    const messages = rows.map((): string[] => []);
+    for (const [at, reason] of trial.invalid ?? []) messages[at]!.push(`the row is invalid: ${reason}`);
     this.growthBytes += trial.growthBytes;
-    rows.forEach(({ line }, at) => {
-      for (const [fields, values] of trial.uniqueValues[at]!) {
-        const earlier = this.uniqueValues.add(`${fields}\n${values}`, line);
-        if (earlier !== undefined && earlier !== line)
-          return this.refuse(
-            new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`),
-          );
-      }
+    const releasing = new Set(trial.releasing);
+    rows.forEach((row, at) => {
+      const faults = refusals(row, messages[at]!, rowType);
+      if (foreignFaults.has(row)) faults.push(foreignFaults.get(row)!);
+      faults.push(...repeatedValues(this.uniqueValues, row.line, trial.uniqueValues[at]!));
+      if (faults.length > 0) this.refuse(faults);
+      else if (releasing.has(at) && this.releasing.length <= MAX_CONFLICTS) this.releasing.push(row);
     });
-    for (const at of trial.releasing)
-      if (this.releasing.length <= MAX_CONFLICTS) this.releasing.push(rows[at]!);
     return trial;
   }
 }
 
-function refusal({ line, row, shape }: NumberedRow, message: string, { rowType }: ImportOptions): LineError {
-  // A row with a shape may have yet to be migrated, so its fields cannot be compared with the schema's.
-  const remedy =
-    (shape === undefined ? renamingAdvice(row, rowType) : undefined) ??
-    (message.endsWith('is unknown to the schema')
-      ? 'Rename or remove the field, or add --keep-unknown to store it'
-      : undefined);
-  return new LineError(line, remedy === undefined ? message : `${message}. ${remedy}`);
+/** Remembers the unique values of a line, and returns a fault for each one that an earlier line has too. */
+export function repeatedValues(
+  seen: SeenValues,
+  line: number,
+  values: LoadTrial['uniqueValues'][number],
+): LineError[] {
+  return values.flatMap(([fields, text]) => {
+    const earlier = seen.add(`${fields}\n${text}`, line) ?? line;
+    if (earlier === line) return [];
+    return new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`);
+  });
 }
 
 /** Whether a transaction with fewer rows may succeed. */

@@ -2,6 +2,7 @@
 import { parsePlainJson } from '@coterie/sdk/define';
 import { attempt } from '@coterie/sdk/internal';
 import { withTypes } from '@coterie/sdk/portable';
+import { parseMarked } from './number-texts.js';
 
 const ISO_TIME =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:\.(\d+))?)? ?(Z|UTC|[+-]\d\d(?::?\d\d)?)?)?$/i;
@@ -49,8 +50,7 @@ export function dateOf(text: string, { isUtc = false, onCut }: DateOptions = {})
   if (/[1-9]/.test(fraction.slice(3))) {
     if (onCut === undefined)
       throw new TextError(
-        'is more precise than the milliseconds of a Date. Cut off the further digits',
-        'date',
+        'is more precise than the milliseconds of a Date. Add --cut-times to drop the further digits in all fields',
       );
     onCut();
   }
@@ -92,10 +92,10 @@ export function booleanOf(text: string): boolean {
   throw new TextError('is not a boolean. Write true or false');
 }
 
-/** @throws TextError */
-export function jsonOf(text: string): unknown {
+/** The numbers in the result may be marked, as by {@link parseMarked}. @throws TextError */
+export function jsonOf(text: string, keepsDigits = false): unknown {
   try {
-    return withTypes(parsePlainJson(text, { exact: true }));
+    return withTypes(parseMarked(text, keepsDigits).json);
   } catch (error) {
     throw new TextError(
       error instanceof SyntaxError
