@@ -10,6 +10,8 @@ import { isTooLarge, repeatedValues, type ImportOptions } from './table-import.j
 const WRITE_WINDOW = 250;
 /** Each read first waits until the node is current, and many of these waits at once slow each other down. */
 const READ_WINDOW = 20;
+/** The ring waits while the node reads these rows. */
+const COUNTED_KEYS = 50;
 
 export interface MergeCounts extends LoadCounts {
   /** The number of rows that were skipped because the table has no row with their key. */
@@ -28,7 +30,7 @@ export class TableMerge {
   private readonly uniqueValues = new SeenValues();
 
   constructor(
-    private readonly admin: Pick<EngineAdmin, 'amend' | 'tryAmend' | 'get'>,
+    private readonly admin: Pick<EngineAdmin, 'amend' | 'tryAmend'>,
     private readonly table: string,
     private readonly options: Pick<ImportOptions, 'dryRun' | 'onBadRow'>,
   ) {}
@@ -58,10 +60,13 @@ export class TableMerge {
       if (changed === 0) skipped.push(key);
       else counts.replaced++;
     });
-    await inWindows(skipped, READ_WINDOW, async (key) => {
-      const stored = await admin.get(table, key);
-      counts[stored === undefined ? 'missing' : 'unchanged']++;
-    });
+    for (let at = 0; at < skipped.length; at += COUNTED_KEYS) {
+      const keys = skipped.slice(at, at + COUNTED_KEYS);
+      // An empty change counts the rows that exist, without sending them.
+      const { replaced, unchanged } = await admin.tryAmend(table, keys, [], {});
+      counts.unchanged += replaced + unchanged;
+      counts.missing += keys.length - replaced - unchanged;
+    }
   }
 
   private async attempt(numbered: NumberedRow): Promise<void> {
