@@ -1,9 +1,11 @@
 /* oxlint-disable no-restricted-properties -- these tests are about defaults that read the wall clock */
 import assert from 'node:assert/strict';
+import nodeCrypto, { randomInt } from 'node:crypto';
 import { table, type TableType } from '@coterie/sdk/define';
 import { type } from 'arktype';
 import * as v from 'valibot';
 import { z } from 'zod';
+import { z as z3 } from 'zod/v3';
 import { schemasOf } from '../dist/definition/table-schema.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
 import { database } from './one-table.js';
@@ -166,17 +168,97 @@ describe('A default that a function computes', () => {
   });
 
   it('is kept if it uses Date only for a fixed moment', () => {
+    const year = new Intl.DateTimeFormat('en', { year: 'numeric', timeZone: 'UTC' });
     assert.deepEqual(
-      readOf(() => [new Date(5).getTime(), Date.UTC(1970, 0, 2), typeof Date(), Date.now() > 0]),
-      { a: [5, 86_400_000, 'string', true] },
+      readOf(() => [
+        new Date(5).getTime(),
+        Date.UTC(1970, 0, 2),
+        year.format(5),
+        new Date(5) instanceof Date,
+      ]),
+      { a: [5, 86_400_000, '1970', true] },
     );
   });
 
-  it('is kept if all random numbers below 1 give the same value', () =>
-    assert.deepEqual(
-      readOf(() => Math.floor(Math.random())),
-      { a: 0 },
-    ));
+  it('is omitted if it reads a clock or random numbers, although its value stays the same', () => {
+    for (const source of [
+      () => Date.now(),
+      () => new Date(),
+      () => Date(),
+      () => performance.now(),
+      () => process.hrtime(),
+      () => process.hrtime.bigint(),
+      () => process.uptime(),
+      () => new Intl.DateTimeFormat('sv').format(),
+      () => new Intl.DateTimeFormat('sv').formatToParts(),
+      () => Math.random(),
+      () => crypto.randomUUID(),
+      () => crypto.getRandomValues(new Uint8Array(1)),
+      () => nodeCrypto.randomInt(5),
+      () => nodeCrypto.randomBytes(1),
+    ]) {
+      let hasReturned = false;
+      const compute = (): string => ((hasReturned = false), source(), (hasReturned = true), 'same');
+      assert.deepEqual([readOf(compute), hasReturned], [{}, true], String(source));
+    }
+  });
+
+  it('is omitted if it holds its own reference to a source of random numbers', () => {
+    const { random } = Math;
+    for (const compute of [() => random() < 0.5, () => randomInt(2)])
+      assert.deepEqual(readOf(compute), {}, String(compute));
+  });
+
+  it('is kept if it remembers its first result, whoever has called it before', () => {
+    let start: number | undefined;
+    const compute = (): number => (start ??= Date.now());
+    assert.deepEqual([readOf(compute), readOf(compute)], [{ a: start }, { a: start }]);
+  });
+
+  it('receives the true time, so that a monotonic generator of ids does not move ahead', () => {
+    const { now } = Date;
+    const times: number[] = [];
+    const nextId = (): string => `${times.push(Date.now(), new Date().getTime())}`;
+    const start = now();
+    for (const schema of [
+      z.object({ id: z.string().default(nextId) }),
+      z3.object({ id: z3.string().default(nextId) }),
+      v.object({ id: v.optional(v.string(), nextId) }),
+      type({ id: type('string').default(nextId) }),
+    ])
+      assert.deepEqual(read(schema), {});
+    // The margin allows for a clock that is set meanwhile.
+    assert.ok(times.length > 0 && times.every((time) => Math.abs(time - start) < 30 * 86_400_000));
+  });
+
+  it('receives true random numbers', () => {
+    const drawn: number[] = [];
+    readOf(() => (drawn.push(Math.random(), Math.random()), 1));
+    assert.ok(drawn.length > 2);
+    assert.equal(new Set(drawn).size, drawn.length);
+  });
+
+  it('leaves all sources as they were, also if it throws', () => {
+    const sources = (): unknown[] =>
+      [
+        globalThis,
+        Date,
+        Math,
+        performance,
+        process,
+        process.hrtime,
+        crypto,
+        Intl.DateTimeFormat.prototype,
+      ].map((holder) =>
+        ['Date', 'now', 'random', 'hrtime', 'bigint', 'randomUUID', 'format'].map((key) =>
+          Reflect.getOwnPropertyDescriptor(holder, key),
+        ),
+      );
+    const before = sources();
+    let calls = 0;
+    readOf(() => (calls++ === 0 ? 1 : assert.fail('no default')));
+    assert.deepEqual(sources(), before);
+  });
 
   it('is found while a test has stopped the clock', () => {
     const { now } = Date;
@@ -198,14 +280,5 @@ describe('A default that a function computes', () => {
     } finally {
       Reflect.set(Date, 'now', now);
     }
-  });
-
-  it('may draw until it has two different numbers', () => {
-    const distinct = (): number => {
-      const drawn = new Set<number>();
-      for (let draws = 0; draws < 2000 && drawn.size < 2; draws++) drawn.add(Math.random());
-      return drawn.size;
-    };
-    assert.deepEqual(readOf(distinct), { a: 2 });
   });
 });

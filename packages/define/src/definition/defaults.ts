@@ -4,22 +4,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { inProgramRealm } from '../wire/prototype.js';
-import { isPlainObject, structureOf, type Described } from './structure.js';
-import { describeDefaults } from './library-defaults.js';
-import { atOtherMoments } from './other-moments.js';
-import { checkOf } from './schemas.js';
-import type { ArgumentSchema } from './spec.js';
-
-/** Stands for each item of an array. */
-const EACH = 0;
-
-/** The keywords of JSON Schema by which one field of an object can make the object invalid. */
-const RELATIONS = [
-  ...['not', 'if', 'then', 'else', 'allOf', 'anyOf', 'oneOf'],
-  ...['dependentRequired', 'dependentSchemas', 'dependencies'],
-];
-
-type Path = readonly (string | typeof EACH)[];
+import { constantValues } from './constant-values.js';
+import { defaultOf, EACH, isPlainObject, type Field, type Path } from './structure.js';
 
 export interface Default {
   readonly path: Path;
@@ -27,33 +13,22 @@ export interface Default {
   readonly json: string;
 }
 
-interface Found {
-  readonly path: Path;
-  readonly part: Described;
-}
-
-interface Validator {
-  validate(value: unknown): { readonly issues?: readonly { readonly path?: readonly unknown[] }[] };
-}
-
-/** Omits the defaults that are random, depend on the time, are no JSON, or that the schema itself would refuse. */
-export function constantDefaults(schema: ArgumentSchema): Default[] {
-  if (schema === true) return [];
-  let found = defaultsIn(describeDefaults(schema), []);
-  if (found.length > 0 && '~standard' in schema)
-    for (const again of atOtherMoments(() => defaultsIn(describeDefaults(schema), [])))
-      found = found.filter(({ path, part }) =>
-        again.some((other) => isDeepStrictEqual([path, part.default], [other.path, other.part.default])),
-      );
-  return found.flatMap((each) => {
-    const json = attempt(() => JSON.stringify(each.part.default));
-    const isJson =
-      json !== undefined &&
-      isDeepStrictEqual(
-        JSON.parse(json),
-        attempt(() => structuredClone(each.part.default)),
-      );
-    return isJson && isAccepted(schema, each) ? { path: each.path, json } : [];
+/**
+ * Omits the defaults that are random, depend on the time, are no JSON, or that their own field would refuse. A field comes
+ * before its own fields, so that the default of an object is completed too.
+ */
+export function constantDefaults(fields: readonly Field[]): Default[] {
+  const found = fields.flatMap(({ path, declarations }) => {
+    const part = declarations.find(({ givesDefaults }) => givesDefaults)?.part;
+    const evaluate = part && defaultOf(part);
+    return evaluate ? { path, part, evaluate } : [];
+  });
+  const values = constantValues(found.map(({ evaluate }) => evaluate));
+  return found.flatMap(({ path, part }, at) => {
+    const json = attempt(() => JSON.stringify(values[at]));
+    if (json === undefined || !isDeepStrictEqual(JSON.parse(json), values[at])) return [];
+    // A default need not obey the rules of its own field, but a stored value must.
+    return attempt(() => (part.check(values[at]), { path, json })) ?? [];
   });
 }
 
@@ -89,38 +64,4 @@ function isMissing(part: unknown, wanted: Default, at: number, adds: boolean): b
   if (at < wanted.path.length - 1) return isMissing(field, wanted, at + 1, adds);
   if (field === undefined && adds) part[step] = inProgramRealm(JSON.parse(wanted.json));
   return field === undefined;
-}
-
-/** A field comes before its own fields, so that the default of an object is completed too. */
-function defaultsIn(part: Described, path: Path): Found[] {
-  const { fields = {}, item } = structureOf(part);
-  return [
-    ...(part.default !== undefined && typeof path.at(-1) === 'string' ? [{ path, part }] : []),
-    ...Object.entries(fields).flatMap(([name, field]) =>
-      name === '__proto__' || mayConflict(part, name) ? [] : defaultsIn(field, [...path, name]),
-    ),
-    ...(item ? defaultsIn(item, [...path, EACH]) : []),
-  ];
-}
-
-/** Whether an object that is valid without this field may be invalid with it. */
-function mayConflict(part: Described, name: string): boolean {
-  const { properties, required, maxProperties, ...rest } = part as Record<string, unknown>;
-  if (properties === undefined || (Array.isArray(required) && required.includes(name))) return false;
-  const relations = JSON.stringify(RELATIONS.map((keyword) => rest[keyword]));
-  return maxProperties !== undefined || relations.includes(JSON.stringify(name));
-}
-
-/** A default need not obey the rules of its own field, but a stored value must. */
-function isAccepted(schema: Exclude<ArgumentSchema, true>, { path, part }: Found): boolean {
-  const value = structuredClone(part.default);
-  if (!('~standard' in schema)) return attempt(() => (checkOf(part as ArgumentSchema)(value), true)) === true;
-  const row = path.reduceRight((inner, step) => (step === EACH ? [inner] : { [step]: inner }), value);
-  const result = attempt(() => (schema['~standard'] as unknown as Validator).validate(row));
-  // Zod returns a rejected promise if a refinement throws for this incomplete row, which would end the process.
-  Promise.resolve(result).catch(() => undefined);
-  const { issues = [] } = result ?? {};
-  const keyOf = (step: unknown): unknown =>
-    typeof step === 'object' ? (step as { key: unknown }).key : step;
-  return !issues.some((issue) => path.every((step, at) => keyOf(issue.path?.[at]) === step));
 }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual, types } from 'node:util';
 import { prototypeOf } from '../wire/prototype.js';
 import { absentFields } from './absent-fields.js';
 import { declaredFields } from './declared-fields.js';
+import { describeSchema } from './description.js';
 import { schemaGraph } from './schema-graph.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
@@ -33,7 +34,7 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
   const unknown = indexed.find((field) => lacks(field) && lacks(field.split('.')[0]!));
   if (unknown !== undefined) throw new TypeError(`it lacks the indexed field ${unknown}`);
   const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];
-  const withoutKept = strictFieldRemover(jsonSchemaOf(schema));
+  const withoutKept = strictFieldRemover(describeSchema(schema));
   return (whole, stored, mayKeep) => {
     const isKept = (path: readonly string[]): boolean =>
       hasField(stored?.(), path) || mayKeep?.(path) === true;
@@ -47,8 +48,9 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
       if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
         for (const key of Object.keys({ ...given, ...output }))
           compare(given[key], output[key], [...path, key]);
-      else if (!isEqual(given, output))
-        throw fault('would be converted by the schema, and a table converts nothing');
+      else if (isEqual(given, output)) return;
+      else if (haveSameKeys(given, output)) compare(itemsOf(given), itemsOf(output), path);
+      else throw fault('would be converted by the schema, and a table converts nothing');
     };
     compare(row, declaredFields(check(row), row, graph), []);
   };
@@ -58,14 +60,28 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
 function isEqual(given: unknown, output: unknown): boolean {
   if (types.isDate(given) && types.isDate(output)) return Object.is(given.getTime(), output.getTime());
   const isAlike = [types.isSet, types.isMap].some((is) => is(given) && is(output));
-  const itemsOf = (collection: unknown): unknown[] => [...(collection as Iterable<unknown>)];
-  return (isAlike && isDeepStrictEqual(itemsOf(given), itemsOf(output))) || isDeepStrictEqual(given, output);
+  const listOf = (collection: unknown): unknown[] => [...(collection as Iterable<unknown>)];
+  return (isAlike && isDeepStrictEqual(listOf(given), listOf(output))) || isDeepStrictEqual(given, output);
 }
 
-/** The items of an array may have moved, so any of them counts. */
+/** Whether these are two Sets or two Maps whose items correspond by their positions. */
+function haveSameKeys(given: unknown, output: unknown): boolean {
+  if (types.isSet(given) && types.isSet(output)) return given.size === output.size;
+  return (
+    types.isMap(given) && types.isMap(output) && isDeepStrictEqual([...given.keys()], [...output.keys()])
+  );
+}
+
+/** Returns the items of an array or a Set, or the values of a Map. */
+function itemsOf(value: unknown): readonly unknown[] | undefined {
+  if (types.isSet(value) || types.isMap(value)) return [...value.values()];
+  return Array.isArray(value) ? value : undefined;
+}
+
+/** The items of a collection may have moved, so any of them counts. */
 function hasField(value: unknown, [name, ...rest]: readonly string[]): boolean {
-  if (name === undefined || !hasFields(value)) return name === undefined && value !== undefined;
-  return (Array.isArray(value) ? value : [value[name]]).some((part) => hasField(part, rest));
+  if (name === undefined) return value !== undefined;
+  return (itemsOf(value) ?? (hasFields(value) ? [value[name]] : [])).some((part) => hasField(part, rest));
 }
 
 function hasFields(value: unknown): value is Fields {

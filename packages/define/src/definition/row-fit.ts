@@ -1,27 +1,35 @@
-import { createHash } from 'node:crypto';
 import { attempt } from '@coterie/contract';
 import { constantDefaults, type Default } from './defaults.js';
-import { isPlainObject } from './structure.js';
-import { jsonSchemaOf } from './schemas.js';
+import { describeSchema } from './description.js';
+import { digestOfRules, hashOf } from './digest.js';
 import type { ArgumentSchema } from './spec.js';
+import { fieldsOf, type Field, type Layer } from './structure.js';
 import type { RowMigration } from './table.js';
-import { compilableCopy } from './typebox.js';
 
-const DIGEST_CHARS = 12;
-/** Rewording these changes no rule. */
-const ANNOTATIONS = new Set(['title', 'description', 'examples', '$comment', 'message']);
-/** The keys of these objects are the names of fields. */
-const FIELD_MAPS = new Set(['properties', 'entries', 'shape']);
+/** The digests in the catalogs of 0.1.11 have 12 characters, and cannot be compared with these. */
+export const DIGEST_CHARS = 16;
 
 /** What a table demands of its stored rows. */
 export interface RowFit {
-  /** Equal in all code that demands the same, as far as the schema's library reveals its rules. */
+  /** Equal in all code that demands the same. It covers the source of functions, but not the variables that they use. */
   readonly digest: string;
   readonly defaults: readonly Default[];
+  /** Whether the library hides a rule, so that a change may leave the digest equal. */
+  readonly hidesRules: boolean;
+  /**
+   * Each declared field of the row, of its nested objects and of the objects in its arrays, parents first. The branches
+   * of a union count too. Empty if the fields are unknown.
+   */
+  readonly fields: readonly DeclaredField[];
 }
 
-interface ZodPart {
-  readonly _zod: { readonly def: { readonly fn?: unknown; readonly checks?: readonly ZodPart[] } };
+export interface DeclaredField {
+  /** The step 0 stands for each item of an array. */
+  readonly path: readonly (string | 0)[];
+  /** Whether a stored object that declares the field must have it: it is not optional, and has no constant default. */
+  readonly isRequired: boolean;
+  /** Whether the value obeys this field's own rules. Never throws. */
+  accepts(value: unknown): boolean;
 }
 
 /** Returns undefined if the table accepts any row. */
@@ -31,48 +39,38 @@ export function fitOf(
   migrations: readonly RowMigration[],
 ): RowFit | undefined {
   if (schema === true && key === undefined) return undefined;
-  const defaults = constantDefaults(schema);
-  const rules = [rulesOf(schema), defaults.map(({ path }) => path), key, migrations.map(({ up }) => up)];
+  const description = describeSchema(schema);
+  const fields = fieldsOf(description.root);
+  const defaults = constantDefaults(fields);
+  const completed = new Set(defaults.map(({ path }) => JSON.stringify(path)));
+  // The values of the defaults are left out, because they may differ from one process to the next.
+  const rules = [
+    digestOfRules(description),
+    [...completed].sort(),
+    key,
+    migrations.map(({ up, down }) => [String(up), String(down)]),
+  ];
   return {
-    digest: createHash('sha256').update(textOf(rules)).digest('base64').slice(0, DIGEST_CHARS),
+    digest: hashOf(JSON.stringify(rules)).slice(0, DIGEST_CHARS),
     defaults,
+    hidesRules: description.hidesRules,
+    fields: fields.map((field) => ({
+      path: field.path,
+      isRequired: field.isDemanded && !completed.has(JSON.stringify(field.path)),
+      accepts: (value) => accepts(field, value),
+    })),
   };
 }
 
-function rulesOf(schema: ArgumentSchema): unknown {
-  if (schema === true) return schema;
-  if (!('~standard' in schema)) return compilableCopy(schema);
-  const { jsonSchema } = schema['~standard'] as { readonly jsonSchema?: { input(options: object): unknown } };
-  // Without a JSON Schema, the object itself is the only evidence. Valibot and Zod Mini keep their rules there.
-  if (jsonSchema === undefined) return schema;
-  // A JSON Schema omits the functions of Zod's `refine`.
-  const refinements: unknown[] = [];
-  const override = ({ zodSchema }: { zodSchema: ZodPart }): void => {
-    for (const { _zod } of zodSchema._zod.def.checks ?? []) if (_zod.def.fn) refinements.push(_zod.def.fn);
-  };
-  attempt(() =>
-    jsonSchema.input({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any', override } }),
+function accepts({ declarations }: Field, value: unknown): boolean {
+  const isObject = (each: unknown): boolean => typeof each === 'object' && each !== null;
+  // A table converts nothing. An object may still gain defaults and lose unknown fields.
+  const obeys = ({ part }: Layer): boolean =>
+    attempt(() => (isObject(value) ? isObject(part.check(value)) : Object.is(part.check(value), value))) ===
+    true;
+  const alternatives = declarations.filter(({ isAlternative }) => isAlternative);
+  return (
+    declarations.every((each) => each.isAlternative || obeys(each)) &&
+    (alternatives.length === 0 || alternatives.some(obeys))
   );
-  return [jsonSchemaOf(schema), refinements];
-}
-
-/**
- * Leaves out the values of defaults, which may differ from one process to the next, and the contents of instances of
- * classes, which may be caches.
- */
-function textOf(value: unknown, hasFieldNames = false, above: readonly unknown[] = []): string {
-  if (typeof value === 'string') return JSON.stringify(value);
-  if (typeof value !== 'object' || value === null || value instanceof RegExp) return String(value);
-  if (above.includes(value)) return 'cycle';
-  const inner = [...above, value];
-  if (Array.isArray(value)) return `[${value.map((item) => textOf(item, false, inner)).join()}]`;
-  if (!isPlainObject(value))
-    return '_zod' in value ? textOf((value as ZodPart)._zod.def, false, inner) : 'instance';
-  const fieldText = (key: string): string | [] => {
-    if (hasFieldNames) return key + textOf(value[key], false, inner);
-    if (ANNOTATIONS.has(key) || /^~(standard|run)$/.test(key)) return [];
-    if (key === 'default' || key === 'defaultValue') return key + typeof value[key];
-    return key + textOf(value[key], FIELD_MAPS.has(key), inner);
-  };
-  return `{${Object.getOwnPropertyNames(value).sort().flatMap(fieldText).join()}}`;
 }

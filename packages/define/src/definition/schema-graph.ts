@@ -1,3 +1,4 @@
+import type { ValidateFunction } from 'ajv';
 import { subschemaFinder } from './json-schemas.js';
 import type { Validation } from './schema-keywords.js';
 import { compilableCopy } from './typebox.js';
@@ -61,53 +62,75 @@ export interface SchemaNode {
   contains?: Branch<SchemaNode>;
 }
 
-/** Where a subschema is: its own URI, and the URI against which its references are resolved. */
+/** Where a subschema is: the keys that lead to it, and the URI against which its references are resolved. */
 interface Place {
-  readonly uri: string;
+  readonly path: readonly string[];
   readonly base: string;
 }
 
 const ALWAYS: Condition = () => true;
+
+export interface Subschemas {
+  /** A copy of the schema, in which an object that the author has used twice has two places. */
+  readonly root: JsonSchema;
+  /** Returns the keys that lead from the root to a subschema. */
+  pathOf(part: object): readonly string[];
+  validatorOf(part: object): ValidateFunction;
+  /** @throws TypeError if the target is outside the schema */
+  targetOf(schema: JsonSchema, reference: string): unknown;
+}
+
+/** Locates the subschemas of a valid JSON Schema. */
+export function subschemasOf(given: object): Subschemas {
+  const root = { $id: 'coterie-result', ...compilableCopy(given) };
+  const { find, resolve } = subschemaFinder(root);
+  const places = new Map<unknown, Place>();
+
+  function locate(part: unknown, path: readonly string[], outer: string): void {
+    if (typeof part !== 'object' || part === null) return;
+    const { $id } = part as JsonSchema;
+    const base = typeof $id === 'string' ? resolve(outer, $id) : outer;
+    places.set(part, { path, base });
+    for (const [key, inner] of Object.entries(part)) locate(inner, [...path, key], base);
+  }
+
+  const pathOf = (part: object): readonly string[] => places.get(part)!.path;
+  const stepOf = (key: string): string =>
+    `/${encodeURIComponent(key.replaceAll('~', '~0').replaceAll('/', '~1'))}`;
+  locate(root, [], '');
+  return {
+    root,
+    pathOf,
+    validatorOf: (part) => find(`${root.$id.replace(/#$/, '')}#${pathOf(part).map(stepOf).join('')}`)!,
+    targetOf(schema, reference) {
+      const target = find(resolve(places.get(schema)!.base, reference))?.schema;
+      if (typeof target === 'boolean' || places.has(target)) return target;
+      // The finder works with a shallow copy of the root.
+      if (target?.$id === root.$id) return root;
+      throw new TypeError(`the reference ${reference} leads out of the schema: copy its target into "$defs"`);
+    },
+  };
+}
 
 /**
  * Compiles a valid JSON Schema into a graph, which has a cycle if the schema is recursive.
  * @throws TypeError for a reference whose target is outside the schema, or depends on the value
  */
 export function schemaGraph(given: object): SchemaNode {
-  // In the copy, an object that the author has used twice has two places.
-  const root = { $id: 'coterie-result', ...compilableCopy(given) };
-  const { find, resolve } = subschemaFinder(root);
-  const places = new Map<unknown, Place>();
+  const subschemas = subschemasOf(given);
   const nodes = new Map<unknown, SchemaNode>();
-
-  function locate(part: unknown, uri: string, outer: string): void {
-    if (typeof part !== 'object' || part === null) return;
-    const { $id } = part as JsonSchema;
-    const base = typeof $id === 'string' ? resolve(outer, $id) : outer;
-    places.set(part, { uri, base });
-    for (const [key, inner] of Object.entries(part))
-      locate(inner, `${uri}/${encodeURIComponent(key.replaceAll('~', '~0').replaceAll('/', '~1'))}`, base);
-  }
 
   function matches(branch: unknown): Condition {
     if (typeof branch === 'boolean') return () => branch;
-    const validate = find(places.get(branch)!.uri)!;
+    const validate = subschemas.validatorOf(branch as object);
     return (json, value) => validate.call({ original: value } satisfies Validation, json);
-  }
-
-  function targetOf(schema: JsonSchema, reference: string): unknown {
-    const target = find(resolve(places.get(schema)!.base, reference))?.schema;
-    if (typeof target === 'boolean' || places.has(target)) return target;
-    // The finder works with a shallow copy of the root.
-    if (target?.$id === root.$id) return root;
-    throw new TypeError(`the reference ${reference} leads out of the schema: copy its target into "$defs"`);
   }
 
   function inPlaceOf(schema: JsonSchema): Branch<unknown>[] {
     if ((schema.$dynamicRef ?? schema.$recursiveRef) !== undefined)
       throw new TypeError('the fields behind a dynamic reference are not known: use "$ref"');
     const found = (schema.allOf ?? []).map((each): Branch<unknown> => [each, ALWAYS]);
-    if (schema.$ref !== undefined) found.push([targetOf(schema, schema.$ref), ALWAYS]);
+    if (schema.$ref !== undefined) found.push([subschemas.targetOf(schema, schema.$ref), ALWAYS]);
     for (const branch of [...(schema.anyOf ?? []), ...(schema.oneOf ?? [])])
       found.push([branch, matches(branch)]);
     if (schema.if !== undefined) {
@@ -153,6 +176,5 @@ export function schemaGraph(given: object): SchemaNode {
     return part === undefined ? undefined : nodeOf(part);
   }
 
-  locate(root, `${root.$id.replace(/#$/, '')}#`, '');
-  return nodeOf(root);
+  return nodeOf(subschemas.root);
 }

@@ -1,11 +1,9 @@
 import { createHash } from 'node:crypto';
 import { absentFields } from './absent-fields.js';
 import { coversAny } from './defaults.js';
-import { describeDefaults } from './library-defaults.js';
 import { rowCheck, type RowCheck } from './row-check.js';
 import { fitOf, type RowFit } from './row-fit.js';
 import type { ArgumentSchema } from './spec.js';
-import { structureOf } from './structure.js';
 import type { EngineTableOptions, IndexOptions, RowMigration, TableTypes } from './table.js';
 
 const NAME = /^[a-zA-Z]\w{0,39}$/;
@@ -132,11 +130,11 @@ export function storedIn(schemas: readonly TableSchema[], storedAs: string): Tab
 }
 
 /** The top-level fields that a table's schema, key and indexes name. */
-export function namedFields({ rowSchema = true, key = [], indexes }: TableSchema): string[] {
-  const described = rowSchema === true ? {} : structureOf(describeDefaults(rowSchema)).fields;
+export function namedFields({ fit, key = [], indexes }: TableSchema): string[] {
+  const declared = (fit?.fields ?? []).flatMap(({ path }) => (path.length === 1 ? (path as string[]) : []));
   const paths = [...key, ...indexes.flatMap(({ fields }) => fields)];
   // With a dot, the name may be a path or a field.
-  return [...new Set([...Object.keys(described ?? {}), ...paths.filter((path) => !path.includes('.'))])];
+  return [...new Set([...declared, ...paths.filter((path) => !path.includes('.'))])];
 }
 
 /** Whether the entries of an index follow from the stored rows, so that every node computes them. */

@@ -7,6 +7,9 @@ import { prototypeOf } from '../wire/prototype.js';
 /** The keyword under which {@link compilableCopy} lists the rules of `Type.Refine`. */
 export const REFINEMENTS = 'typeboxRefinements';
 
+/** Marks a reference that {@link compilableCopy} has put in the place of a repeated type. */
+export const REPEATED = Symbol('repeated');
+
 export interface Refinement {
   check(value: unknown): unknown;
   error(value: unknown): string;
@@ -36,7 +39,8 @@ function copied(part: unknown, named: Map<string, object>): unknown {
     // TypeBox repeats the `$id` of a recursive type wherever the type is used, which JSON Schema forbids.
     const first = named.get($id);
     if (first === undefined) named.set($id, part);
-    else if (isDeepStrictEqual(compilableCopy(first), compilableCopy(part))) return { $ref: $id };
+    else if (isDeepStrictEqual(compilableCopy(first), compilableCopy(part)))
+      return { $ref: $id, [REPEATED]: true };
   }
   const copy = Object.fromEntries(Object.entries(part).map(([key, inner]) => [key, copied(inner, named)]));
   if (!Array.isArray(refinements)) return copy;
