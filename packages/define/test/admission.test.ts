@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { table } from '@coterie/sdk/define';
 import { z } from 'zod';
-import { RELEASED, Rollout, type Rows } from './rollout.js';
+import { Rollout, type Rows } from './rollout.js';
 
 const Host = z.object({ host: z.string() });
 const WithEnv = Host.extend({ env: z.string().default('p'.repeat(100)) });
@@ -57,14 +57,14 @@ describe('A node that starts with a new schema', () => {
 
   it('does not wait for the scan of a schema that may already be in use', () => {
     const site = siteWith(1, UNFIT);
-    site.deploy(2, table(), RELEASED);
+    site.withoutHistory();
     assert.equal(site.install(1, table(Host)).reason, undefined);
   });
 
   it('waits for the defaults that an index needs, unless they cannot be stored', () => {
     const untried = (maxBytes: number) => {
       const site = siteWith(101, FIT);
-      site.deploy(2, table(), RELEASED);
+      site.withoutHistory();
       return site.install(1, table(WithEnv).index('env'), { maxBytes });
     };
     const node = untried(1_000_000);

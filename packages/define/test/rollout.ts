@@ -1,35 +1,33 @@
 import assert from 'node:assert/strict';
 import type { EngineTable, TableType } from '@coterie/sdk/define';
 import { ManualTime } from '@coterie/test-support/manual-time';
-import { rowPrefix, type CatalogTable } from '../dist/definition/catalog.js';
+import { alterCatalog, named, rowPrefix, type CatalogTable } from '../dist/definition/catalog.js';
 import { digestOf, scanOf, type Scan } from '../dist/definition/scans.js';
 import { versionOf } from '../dist/definition/version.js';
 import { remoteEnvironment } from '../dist/handlers/remote-environment.js';
 import { storedRow } from '../dist/handlers/rows.js';
 import { Runtime } from '../dist/handlers/runtime.js';
+import type { Transaction } from '../dist/handlers/transaction.js';
 import { Peers } from '../dist/ring/peers.js';
+import { acceptRows } from '../dist/ring/tables/acceptance.js';
 import { Admission } from '../dist/ring/tables/admission.js';
 import { Batch } from '../dist/ring/tables/batch.js';
 import { TableMachine } from '../dist/ring/tables/machine.js';
 import { SchemaChanges } from '../dist/ring/tables/schema-changes.js';
 import { encodeKey } from '../dist/storage/keys.js';
+import { WriteSet } from '../dist/storage/write-set.js';
 import type { CodeSummary } from '../dist/wire/index.js';
 
 type Row = Record<string, unknown>;
 export type Rows = TableType<unknown, unknown>;
 
-interface Options {
+export interface Options {
   readonly maxBytes?: number;
   /** Further tables. */
   readonly tables?: Record<string, Rows>;
   /** Replaces parts of what the node says of its code. */
   readonly summary?: (own: CodeSummary) => Partial<CodeSummary>;
 }
-
-/** A member of 0.1.10 announces no digest of its schema. */
-export const RELEASED: Options = {
-  summary: ({ tables }) => ({ tables: tables!.map(({ digest: _, ...rest }) => rest) }),
-};
 
 /** The parts of a node that keep its table `rows` in line with its code. */
 export class Member {
@@ -99,14 +97,38 @@ export class Member {
     for (const { admission } of members.values()) admission.update(isCurrent);
   }
 
-  command(work: (rows: EngineTable<Row, number>) => unknown): void {
-    const { rows } = this.runtime.context as { rows: EngineTable<Row, number> };
-    this.step((batch) =>
-      assert.equal(
-        batch.transact('', '', () => (work(rows), '')),
-        '',
-      ),
-    );
+  /** @throws what the command throws */
+  command<T>(work: (rows: EngineTable<Row, number>) => T, table = 'rows'): T {
+    const tables = this.runtime.context as Record<string, EngineTable<Row, number>>;
+    return this.transact(() => work(tables[table]!));
+  }
+
+  read(key: number): Row | undefined {
+    return this.command((rows) => rows.get(key));
+  }
+
+  /** Runs `coterie accept-rows`, and lets the members work. */
+  accept(table = 'rows'): boolean {
+    const isAccepted = this.transact((transaction) => acceptRows(transaction, table, this.peers));
+    this.site.settle();
+    return isAccepted;
+  }
+
+  /** Runs the command `migrate` until it has an answer, and lets the members work. */
+  migrate(): string {
+    let answer: ReturnType<SchemaChanges['migrate']> | undefined;
+    while (typeof answer !== 'string') this.step((batch) => void (answer = this.changes.migrate(batch)));
+    this.site.settle();
+    return answer;
+  }
+
+  private transact<T>(work: (transaction: Transaction) => T): T {
+    let result!: T;
+    this.step((batch) => {
+      const outcome = batch.transact('', '', (transaction) => ((result = work(transaction)), ''));
+      if (typeof outcome !== 'string') throw outcome.error;
+    });
+    return result;
   }
 
   /** Writes the same row under the keys from `from` to before `to`. */
@@ -158,6 +180,14 @@ export class Rollout {
 
   deployAll(rows: Rows, options?: Options): this {
     for (const id of this.voters) this.deploy(id, rows, options);
+    return this;
+  }
+
+  /** Makes the table look like the data of a release that has recorded no schemas. */
+  withoutHistory(): this {
+    const writes = new WriteSet(this.machine.store);
+    alterCatalog(writes, ({ tables }) => delete named(tables, 'rows')!.history);
+    this.machine.applyWrites(writes.lines());
     return this;
   }
 

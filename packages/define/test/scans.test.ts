@@ -4,9 +4,10 @@ import { z } from 'zod';
 import { named } from '../dist/definition/catalog.js';
 import type { Scan } from '../dist/definition/scans.js';
 import { unfitRows } from '../dist/handlers/unfit-rows.js';
-import { RELEASED, Rollout, type Member, type Rows } from './rollout.js';
+import { Rollout, type Member, type Rows } from './rollout.js';
 
 const Host = z.object({ host: z.string() });
+const LongHost = z.object({ host: z.string().min(5) });
 const Noted = Host.extend({ note: z.object({ x: z.string() }).optional() });
 const WithEnv = Host.extend({ env: z.string().default('prod') });
 const [FIT, UNFIT, COMPLETE] = [{ host: 'h' }, { host: 1 }, { host: 'h', env: 'prod' }];
@@ -24,36 +25,36 @@ function siteWith(
 
 const listed = ({ machine }: Rollout, node: Member) => unfitRows(machine.store, node.scan!);
 
-describe('The trial of a schema', () => {
+describe('The check of an unproven schema', () => {
   it('ends when all members have the schema, and not before', () => {
     const site = siteWith(2, 1, FIT);
     const node = site.deploy(1, table(Host));
-    assert.deepEqual([node.scan!.isOnTrial, site.table.accepted], [true, ['']]);
+    assert.deepEqual([node.scan!.isUnproven, site.table.history], [true, ['']]);
     site.deploy(2, table(Host));
-    assert.deepEqual([node.scan!.isOnTrial, site.table.accepted], [undefined, ['', node.digest]]);
+    assert.deepEqual([node.scan!.isUnproven, site.table.history], [undefined, ['', node.digest]]);
   });
 
   it('does not end while a row is unchecked or unfit', () => {
     const site = siteWith(2, 101, FIT);
     site.node(1).fill(100, 101, UNFIT);
     site.deployAll(table(Host));
-    assert.equal(site.node(1).scan!.isOnTrial, true);
+    assert.equal(site.node(1).scan!.isUnproven, true);
     site.node(1).fill(100, 101, FIT);
-    assert.equal(site.settle().node(1).scan!.isOnTrial, undefined);
+    assert.equal(site.settle().node(1).scan!.isUnproven, undefined);
 
     const late = siteWith(2, 1, FIT);
     late.deploy(1, table(Host));
     late.node(2).fill(0, 1, UNFIT);
-    assert.equal(late.deploy(2, table(Host)).scan!.isOnTrial, true);
+    assert.equal(late.deploy(2, table(Host)).scan!.isUnproven, true);
   });
 
   it('blames a schema only for the rows that fitted the previous one', () => {
     const site = siteWith(1, 1, FIT, table(Host)).deployAll(table());
     site.node(1).fill(0, 1, UNFIT);
-    site.deploy(1, table(), RELEASED);
+    site.withoutHistory();
     site.deploy(1, table(Host));
     site.node(1).fill(1, 2, FIT);
-    const node = site.deploy(1, table(Host.extend({ credits: z.number() })));
+    const node = site.deploy(1, table(LongHost));
     assert.deepEqual(
       listed(site, node).map(({ key, isOlder }) => [key, isOlder]),
       [
@@ -67,38 +68,30 @@ describe('The trial of a schema', () => {
     const site = siteWith(1, 1, FIT, table(Host)).deployAll(table(Noted));
     const back = site.install(1, table(Host));
     back.step(() => undefined);
-    assert.deepEqual([back.scan!.isOnTrial, site.table.accepted], [undefined, [back.digest]]);
+    assert.deepEqual([back.scan!.isUnproven, site.table.history], [undefined, [back.digest]]);
     const again = site.settle().install(1, table(Noted));
     again.step(() => undefined);
-    assert.equal(again.scan!.isOnTrial, true);
+    assert.equal(again.scan!.isUnproven, true);
   });
 
   it('is omitted for the last eight schemas only', () => {
     const site = new Rollout(1, table());
     const digests = Array.from({ length: 9 }, (_, at) => site.deploy(1, table(z.string().min(at))).digest);
-    assert.deepEqual(site.table.accepted, digests.slice(1));
+    assert.deepEqual(site.table.history, digests.slice(1));
   });
 
-  it('is omitted for the schemas from before a member of 0.1.10, until they are in use again', () => {
-    const site = siteWith(2, 1, FIT, table(Host));
-    const host = site.node(1).digest;
-    const noted = site.deployAll(table(Noted)).node(1).digest;
-    site.deploy(2, table(Noted), RELEASED);
-    assert.deepEqual([site.table.accepted, site.table.excused], [undefined, [host, noted]]);
-    site.deploy(2, table(Noted));
-    assert.deepEqual([site.table.accepted, site.table.excused], [[noted], [host]]);
-  });
-
-  it("keeps an operator's waiver until all voters have left the schema or index that needed it", () => {
+  it("keeps an operator's acceptance until all voters have left the schema or index that needed it", () => {
     const site = siteWith(2, 1, UNFIT);
     const node = site.deploy(1, table(Host).index('host'));
     const { signature } = site.table.indexes[0]!;
     const waived = [node.digest, signature];
-    node.step((batch) => batch.alter(({ tables }) => void (named(tables, 'rows')!.waived = waived)));
-    assert.deepEqual(site.settle().stop(1).table.waived, waived);
-    assert.deepEqual(site.deployAll(table(Host).index('host')).table.waived, waived);
-    assert.deepEqual(site.deployAll(table().index('host')).table.waived, [signature]);
-    assert.deepEqual(site.deployAll(table()).table.waived, []);
+    node.step((batch) =>
+      batch.alter(({ tables }) => void (named(tables, 'rows')!.acceptedByOperator = waived)),
+    );
+    assert.deepEqual(site.settle().stop(1).table.acceptedByOperator, waived);
+    assert.deepEqual(site.deployAll(table(Host).index('host')).table.acceptedByOperator, waived);
+    assert.deepEqual(site.deployAll(table().index('host')).table.acceptedByOperator, [signature]);
+    assert.deepEqual(site.deployAll(table()).table.acceptedByOperator, []);
   });
 });
 
@@ -145,9 +138,9 @@ describe('A scan', () => {
 
   it('has room for 100 new faults beside the older ones', () => {
     const site = siteWith(1, 50, UNFIT);
-    site.deploy(1, table(), RELEASED);
+    site.withoutHistory();
     site.deploy(1, table(Host)).fill(50, 150, FIT);
-    const node = site.deploy(1, table(Host.extend({ credits: z.number() })));
+    const node = site.deploy(1, table(LongHost));
     assert.deepEqual([listed(site, node).length, node.scan!.unlisted], [150, undefined]);
   });
 
@@ -236,7 +229,7 @@ describe('The defaults of a new schema', () => {
     assert.deepEqual([site.stored(0), node.scan!.defaults], [COMPLETE, 'stored']);
   });
 
-  it('are not stored while the trial lasts, or while a migration is pending', () => {
+  it('are not stored while the schema is unproven, or while a migration is pending', () => {
     const failing = siteWith(1, 1, FIT);
     failing.node(1).fill(1, 2, UNFIT);
     assert.deepEqual(failing.deployAll(table(WithEnv)).stored(0), FIT);

@@ -121,7 +121,7 @@ describe('A pass over the rows of a table', () => {
     assert.deepEqual([sliceOf({ v }), sliceOf({ v }, true)], [4, 32]);
   });
 
-  it('counts its rows across slices, unless a node of 0.1.10 has advanced it without a count', () => {
+  it('counts its rows across slices, unless it was stored without a count', () => {
     prepare(table().unique('v'), Array(350).fill({}), NEW);
     assert.deepEqual([rowsAfterSlice(), rowsAfterSlice()], [100, 200]);
     delete rows.indexes[0]!.backfill!.rows;

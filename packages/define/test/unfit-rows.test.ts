@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { table, type EngineTable, type TableType } from '@coterie/sdk/define';
 import { z } from 'zod';
 import type { CatalogTable } from '../dist/definition/catalog.js';
-import { excuse, MAX_REMEMBERED, NO_SCHEMA, SCAN_SIGNATURE, type Scan } from '../dist/definition/scans.js';
+import { NO_SCHEMA, SCAN_SIGNATURE, type Scan } from '../dist/definition/scans.js';
 import { schemasOf, type TableSchema } from '../dist/definition/table-schema.js';
 import { storedRow } from '../dist/handlers/rows.js';
 import { TableView } from '../dist/handlers/table-view.js';
@@ -16,6 +16,7 @@ type Row = Record<string, unknown>;
 type Entry = Partial<CatalogTable>;
 
 const Device = z.object({ host: z.string() });
+const LAST = 'the last digest.';
 const UNFIT = /does not fit this node's new schema/;
 const schemaOf = (rows: TableType<unknown, unknown>): TableSchema => schemasOf({ rows }, assert.ok)[0]!;
 
@@ -45,8 +46,8 @@ describe('A stored row that does not fit the schema', () => {
 
   const STORED = { bad: { host: 1 }, other: { host: 2 }, good: { host: 'h' } };
   const baseline = (state: Partial<Scan> = { isChecked: true }): Entry => ({
-    accepted: ['first', 'second', 'last'],
-    derived: [scanFor('first', 4), scanFor('last', 0, state)],
+    history: ['first', 'second', LAST],
+    derived: [scanFor('first', 4), scanFor(LAST, 0, state)],
   });
   function assertRead(entry: Entry, isRefused: boolean): void {
     const { rows } = begin(schema, STORED, entry);
@@ -56,35 +57,42 @@ describe('A stored row that does not fit the schema', () => {
   }
 
   it('cannot be read if the table last had no schema', () => {
-    assertRead({ accepted: ['first', 'second', NO_SCHEMA] }, true);
-    assertRead({ accepted: ['first', NO_SCHEMA, 'last'] }, false);
+    assertRead({ history: ['first', 'second', NO_SCHEMA] }, true);
+    assertRead({ history: ['first', NO_SCHEMA, LAST] }, false);
   });
 
-  it('cannot be read only if all unfit rows of the last schema are known', () => {
+  it('cannot be read after a known schema, but can after one of 0.1.11, which may be the same', () => {
     assertRead(baseline(), true);
-    assertRead(baseline({}), false);
-    assertRead(baseline({ isChecked: true, unlisted: 1 }), false);
-    assertRead({ accepted: ['last'] }, false);
+    assertRead({ history: [LAST.slice(0, 12)], derived: [scanFor(LAST.slice(0, 12), 0)] }, false);
+    assertRead({ history: [LAST] }, false);
     assertRead({}, false);
   });
 
-  it('can be read after a rollback to a schema that all members have had', () =>
-    assertRead({ ...baseline(), accepted: [digest, 'last'] }, false));
+  it('can be read if the last schema may have found it at fault in the same field, and not in another', () => {
+    for (const state of [{}, { isChecked: true, unlisted: 1 }, { isChecked: true, unlistedOlder: 1 }]) {
+      assertRead(baseline({ ...state, faultyFields: ['/host'] }), false);
+      assertRead(baseline({ ...state, faultyFields: ['/env'] }), true);
+    }
+    assertRead(baseline({ isChecked: true, faultyFields: ['/host'] }), true);
+  });
 
-  it('can be read if the faults of this schema are excused or waived, and not those of another', () => {
-    for (const list of ['excused', 'waived']) {
+  it('can be read after a rollback to a schema that all members have had', () =>
+    assertRead({ ...baseline(), history: [digest, LAST] }, false));
+
+  it('can be read if the faults of this schema are retired or accepted, and not those of another', () => {
+    for (const list of ['retired', 'acceptedByOperator']) {
       assertRead({ ...baseline(), [list]: ['another', digest] }, false);
       assertRead({ ...baseline(), [list]: ['another'] }, true);
     }
   });
 
-  it('cannot be read exactly while the scan of this schema is on trial', () => {
-    assertRead({ derived: [scanFor(digest, 2, { isOnTrial: true })] }, true);
-    assertRead({ accepted: [NO_SCHEMA], derived: [scanFor(digest, 2)] }, false);
+  it('cannot be read exactly while the scan of this schema is unproven', () => {
+    assertRead({ derived: [scanFor(digest, 2, { isUnproven: true })] }, true);
+    assertRead({ history: [NO_SCHEMA], derived: [scanFor(digest, 2)] }, false);
   });
 
-  it('can be read during a trial if the last schema did not accept that very row either', () => {
-    const entry = baseline();
+  it('can be read under an unproven schema if the last schema did not accept that very row either', () => {
+    const entry = baseline({ isChecked: true, faultyFields: ['/host'] });
     const { rows, transaction } = begin(schema, STORED, entry);
     listUnfit(transaction.writes, entry.derived![1]!, encodeKey('bad'), 'no host', false);
     listUnfit(transaction.writes, entry.derived![0]!, encodeKey('other'), 'no host', false);
@@ -92,10 +100,10 @@ describe('A stored row that does not fit the schema', () => {
     assert.throws(() => rows.get('other'), UNFIT);
   });
 
-  it("can be read during a trial if this schema's scan lists it as an older fault, and not as a new one", () => {
-    const scan = scanFor(digest, 2, { isOnTrial: true });
-    for (const accepted of [[NO_SCHEMA], [digest]]) {
-      const { rows, transaction } = begin(schema, STORED, { accepted, derived: [scan] });
+  it("can be read under an unproven schema if this schema's scan lists it as an older fault, and not as a new one", () => {
+    const scan = scanFor(digest, 2, { isUnproven: true });
+    for (const history of [[NO_SCHEMA], [digest]]) {
+      const { rows, transaction } = begin(schema, STORED, { history, derived: [scan] });
       listUnfit(transaction.writes, scan, encodeKey('bad'), 'no host', true);
       listUnfit(transaction.writes, scan, encodeKey('other'), 'no host', false);
       assert.deepEqual(rows.get('bad'), STORED.bad);
@@ -104,7 +112,7 @@ describe('A stored row that does not fit the schema', () => {
   });
 
   it('counts as a new fault until it is repaired, while an older fault is only listed', () => {
-    const scan = scanFor(digest, 2, { isOnTrial: true, hasUnfit: true });
+    const scan = scanFor(digest, 2, { isUnproven: true, hasUnfit: true });
     const { rows, transaction } = begin(schema, STORED, { derived: [scan] });
     const { writes } = transaction;
     const state = (): boolean[] => [hasEntries(writes, scan), hasNewFaults(writes, scan)];
@@ -121,20 +129,11 @@ describe('A stored row that does not fit the schema', () => {
     rows.delete('bad');
     assert.deepEqual(state(), [false, false]);
   });
-
-  it('can be read again once its schema is excused, until later excuses displace that one', () => {
-    const entry = baseline() as CatalogTable;
-    excuse(entry, [digest]);
-    for (let at = 1; at < MAX_REMEMBERED; at++) for (const _ of [1, 2]) excuse(entry, [`later ${at}`]);
-    assertRead(entry, false);
-    excuse(entry, ['one too many']);
-    assertRead(entry, true);
-  });
 });
 
-describe('A stored row under a schema that is on trial', () => {
+describe('A stored row under a schema that is unproven', () => {
   const read = (rows: TableType<unknown, unknown>, row: Row): unknown =>
-    begin(schemaOf(rows), { a: row }, { accepted: [NO_SCHEMA] }).rows.get('a');
+    begin(schemaOf(rows), { a: row }, { history: [NO_SCHEMA] }).rows.get('a');
 
   it('may have an unknown field, unless a migration has added it', () => {
     const adding = (fields: Row) =>
@@ -154,7 +153,7 @@ describe('A stored row under a schema that is on trial', () => {
   it('is checked with its defaults, in a query as in a command', () => {
     const schema = schemaOf(table(Device.extend({ env: z.string().default('prod') })));
     for (const isQuery of [true, false]) {
-      const { rows } = begin(schema, { a: { host: 'h' }, b: {} }, { accepted: [NO_SCHEMA] }, isQuery);
+      const { rows } = begin(schema, { a: { host: 'h' }, b: {} }, { history: [NO_SCHEMA] }, isQuery);
       assert.deepEqual(rows.get('a'), { host: 'h', env: 'prod' });
       assert.throws(() => rows.get('b'), UNFIT);
     }

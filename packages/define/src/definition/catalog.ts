@@ -1,5 +1,7 @@
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
+import type { RecordedDefault } from './recorded-defaults.js';
+import type { TableSets } from './table-sets.js';
 import {
   isStored,
   storedIn,
@@ -15,12 +17,21 @@ const MAINTAINED_KEY = `${Prefix.catalog}r`;
  * refuses the table instead of taking its rows for valid.
  */
 const CLEARING_SHAPE = 1_000_000;
+/** The fields of tables and scans that have another name in the stored format. */
+const STORED_NAMES = {
+  history: 'accepted',
+  retired: 'excused',
+  acceptedByOperator: 'waived',
+  isUnproven: 'isOnTrial',
+} as const;
+const TO_STORED = new Map<string, string>(Object.entries(STORED_NAMES));
+const FROM_STORED = new Map([...TO_STORED].map(([name, stored]) => [stored, name]));
 
 /** A pass over all rows of a table. */
 export interface Backfill {
   /** The encoded key at which the pass resumes. */
   cursor: string;
-  /** The number of rows before `cursor`. Absent if a node of 0.1.10 has advanced the pass. */
+  /** The number of rows before `cursor`. Stored data may lack it. */
   rows?: number | undefined;
   /** Why the pass is stuck, and when it is retried. */
   error?: string;
@@ -45,7 +56,7 @@ export interface CatalogIndex extends IndexSchema {
 /**
  * An index that only the code which declares it can compute. An index on fields that a migration changes is computed
  * through `up`, until no row has an earlier shape than `since`. An index with paths or null entries stays derived,
- * because 0.1.10 stores and announces it as such.
+ * because that is part of the format.
  */
 export interface DerivedIndex extends CatalogIndex {
   readonly since: number;
@@ -88,11 +99,12 @@ export interface CatalogTable {
   backfill?: Backfill;
   clearing?: Clearing | undefined;
   /** The digests of the last schemas that all members have had, the oldest first: see `scans.ts`. */
-  accepted?: string[];
+  history?: string[];
   /** The digests of further schemas, and the signatures of indexes, whose faults keep no node from being ready. */
-  excused?: string[];
-  /** Like `excused`, for the faults that an operator has accepted. A rollback removes these entries. */
-  waived?: string[];
+  retired?: string[];
+  /** Like `retired`, for the faults that an operator has accepted. A rollback removes these entries. */
+  acceptedByOperator?: string[];
+  recordedDefaults?: RecordedDefault[];
 }
 
 /** The replicated description of the tables. With it, nodes with different code keep the same rules. */
@@ -102,6 +114,7 @@ export interface Catalog {
   /** The ids of indexes whose entries have yet to be deleted. */
   readonly dropped: number[];
   check?: MigrationCheck;
+  tableSets?: TableSets;
 }
 
 type StoredTable = CatalogTable & { shapeAfterClearing?: number };
@@ -115,7 +128,8 @@ export function readCatalog(keyspace: Keyspace): Catalog {
 
 export function parseCatalog(text: string | undefined): Catalog {
   if (text === undefined) return { tables: [], nextIndexId: 0, dropped: [] };
-  const catalog = JSON.parse(text) as Catalog;
+  const stored = JSON.parse(text) as Catalog;
+  const catalog = { ...stored, tables: stored.tables.map((table) => renamed(table, FROM_STORED)) };
   for (const table of catalog.tables as StoredTable[]) {
     table.shape = table.shapeAfterClearing ?? table.shape;
     delete table.shapeAfterClearing;
@@ -127,13 +141,23 @@ export function parseCatalog(text: string | undefined): Catalog {
 export function alterCatalog(writes: WriteSet, change: (catalog: Catalog) => void): Catalog {
   const catalog = readCatalog(writes);
   change(catalog);
-  const tables = catalog.tables.map((table): StoredTable =>
-    table.clearing ? { ...table, shape: CLEARING_SHAPE, shapeAfterClearing: table.shape } : table,
-  );
+  const tables = catalog.tables.map((table): StoredTable => ({
+    ...renamed(table, TO_STORED),
+    ...(table.clearing && { shape: CLEARING_SHAPE, shapeAfterClearing: table.shape }),
+  }));
   writes.put(Prefix.catalog, JSON.stringify({ ...catalog, tables }));
   if (hasDerived(catalog)) noteMaintained(writes);
   else if (writes.get(MAINTAINED_KEY) !== undefined) writes.put(MAINTAINED_KEY, undefined);
   return catalog;
+}
+
+function renamed(table: CatalogTable, names: ReadonlyMap<string, string>): CatalogTable {
+  const copyOf = <T extends object>(part: T): T => {
+    const copy: Record<string, unknown> = {};
+    for (const name in part) copy[names.get(name) ?? name] = part[name];
+    return copy as T;
+  };
+  return Object.assign(copyOf(table), table.derived && { derived: table.derived.map(copyOf) });
 }
 
 /** The index that serves a declaration. Undefined if the catalog does not have it yet. */

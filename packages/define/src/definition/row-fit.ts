@@ -28,6 +28,8 @@ export interface DeclaredField {
   readonly path: readonly (string | 0)[];
   /** Whether a stored object that declares the field must have it: it is not optional, and has no constant default. */
   readonly isRequired: boolean;
+  /** Whether only some branches of a union may declare the field, so that other objects at its place lack it. */
+  readonly isInBranch: boolean;
   /** Whether the value obeys this field's own rules. Never throws. */
   accepts(value: unknown): boolean;
 }
@@ -57,6 +59,7 @@ export function fitOf(
     fields: fields.map((field) => ({
       path: field.path,
       isRequired: field.isDemanded && !completed.has(JSON.stringify(field.path)),
+      isInBranch: field.declarations.every(({ isAlternative }) => isAlternative),
       accepts: (value) => accepts(field, value),
     })),
   };

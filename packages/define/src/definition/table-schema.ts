@@ -35,6 +35,8 @@ export interface TableSchema {
   readonly name: string;
   /** The table's name in the store and in messages between members. */
   readonly storedAs: string;
+  /** The stored names of all tables that this code declares. Absent for a table that only the catalog has. */
+  readonly siblings?: readonly string[];
   /** The number of the table's migrations. */
   readonly shape: number;
   readonly migrations: readonly RowMigration[];
@@ -122,7 +124,8 @@ export function schemasOf(
       `the tables ${first.name} and ${schema.name} are both stored as ${first.storedAs}`,
     );
   }
-  return schemas;
+  const siblings = schemas.map(({ storedAs }) => storedAs);
+  return schemas.map((schema) => ({ ...schema, siblings }));
 }
 
 export function storedIn(schemas: readonly TableSchema[], storedAs: string): TableSchema | undefined {

@@ -131,7 +131,8 @@ function completeIndex(
   const { schema, catalog } = table;
   const index = catalogIndexOf(catalog, declared);
   let error = index?.backfill?.error;
-  if (declared.hasDefault === true && !table.catchUpDefaults()) error ??= table.scan?.backfill?.error;
+  const lag = declared.hasDefault === true ? table.catchUpDefaults() : undefined;
+  if (lag !== undefined) error ??= lag.failure;
   else if (index !== undefined && index.backfill === undefined) {
     const derived = table.derived.find((each) => each === index);
     if (derived === undefined) return index;

@@ -3,23 +3,28 @@ import type { WriteSet } from '../storage/write-set.js';
 import type { CatalogIndex, CatalogTable } from '../definition/catalog.js';
 import { addDefaults, lacksDefault } from '../definition/defaults.js';
 import { refuseHidden } from '../definition/index-values.js';
-import { isOnTrial } from '../definition/scans.js';
 import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
+import { checkRequired } from './field-changes.js';
 import { FieldWatch } from './field-watch.js';
 import { checkKey, faultOf, readRow, withDefaults } from './fitting.js';
 import { ForeignFields } from './foreign-fields.js';
 import { titleOf, type HeldRow, type Indexed } from './held-rows.js';
+import { faultyFieldsOf, olderFaults } from './older-faults.js';
 import { RowObjects } from './row-objects.js';
 import { TemporaryError, decodeRow, downgradeRow, encodeRow, shapeOf, storedRow } from './rows.js';
 import { MAX_INLINE_BYTES, MAX_INLINE_ROWS, StoredTable } from './stored-table.js';
-import { isOlderFault } from './unfit-rows.js';
+import { doubtfulKeys } from './unfit-rows.js';
+
+/** Checking this many rows takes about as long as finding out which rows need a check. */
+const ROWS_CHECKED_ANYWAY = 2;
 
 type MayKeep = (path: readonly string[]) => boolean;
 
 /** A table as a handler uses it: its rows are objects, which a command may change in place. Keys are encoded. */
 export class OpenTable extends StoredTable {
-  /** Whether each row is checked when it is read. */
-  readonly isOnTrial = isOnTrial(this.catalog, this.schema);
+  private checkedRows = 0;
+  /** Undefined if every row that is read has to be checked. */
+  private doubtful: ReadonlySet<string> | undefined;
   private readonly held = new Map<string, HeldRow>();
   /** A watch for each index that was read, by index id. */
   private watches: Map<number, FieldWatch<HeldRow>> | undefined;
@@ -73,6 +78,13 @@ export class OpenTable extends StoredTable {
     this.objects.read(row);
     this.watch(row);
     return value;
+  }
+
+  /** Whether reading this row has to include a check against an unproven schema. */
+  mayBeUnfit(key: string): boolean {
+    if (!this.isUnproven) return false;
+    if (this.checkedRows++ === ROWS_CHECKED_ANYWAY) this.doubtful = doubtfulKeys(this.writes, this.scan);
+    return this.doubtful?.has(key) !== false;
   }
 
   set(key: string, value: unknown): void {
@@ -148,12 +160,15 @@ export class OpenTable extends StoredTable {
     if (row !== undefined) Object.assign(row, { stored, indexed });
   }
 
-  /** Returns the row. @throws TemporaryError if this code's schema is on trial, and has made the row unfit */
+  /** Returns the row. @throws TemporaryError if this code's schema is unproven, and has made the row unfit */
   private admit(key: string, stored: string, row: unknown): unknown {
-    if (!this.isOnTrial) return row;
+    if (!this.mayBeUnfit(key)) return row;
     const { schema } = this;
-    const fault = faultOf(schema, key, stored, row);
-    if (fault === undefined || isOlderFault(this.writes, this.catalog, this.scan, key)) return row;
+    const rename = this.renameIn(stored);
+    const fault = rename ?? faultOf(schema, key, stored, row);
+    if (fault === undefined) return row;
+    const isOlder = olderFaults(this.writes, schema, this.catalog, this.scan);
+    if (rename === undefined && isOlder(key, faultyFieldsOf(schema, key, stored, fault))) return row;
     throw new TemporaryError(
       `${titleOf({ table: schema.name, key, value: row })} does not fit this node's new schema: ${fault}`,
     );
@@ -198,7 +213,7 @@ export class OpenTable extends StoredTable {
     const isCurrent = catalog.shape === schema.shape;
     // A JSON Schema accepts a row without its defaults, but an index needs them.
     const isComplete = !lacksDefault(schema.fit?.defaults, value);
-    const complete = isComplete ? encoded : withDefaults(schema, encoded, schema.shape);
+    const complete = isComplete ? encoded : withDefaults(this.declaredSchema, encoded, schema.shape);
     const stored = isCurrent ? complete : downgradeRow(schema, complete, catalog.shape);
     row.indexed = this.write(
       row.key,
@@ -227,5 +242,6 @@ export class OpenTable extends StoredTable {
     } catch (cause) {
       throw new TypeError(`${titleOf(row)} is invalid: ${(cause as Error).message}`, { cause });
     }
+    if (this.isUnproven && this.scan?.required) checkRequired(this.schema, this.scan.required, row.stored!);
   }
 }

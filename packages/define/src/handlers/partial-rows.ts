@@ -78,9 +78,8 @@ class PartialRows implements RowSource {
     private readonly names: readonly string[],
   ) {
     const { shape, fit } = table.schema;
-    // A schema on trial checks whole rows. Only a whole row shows whether a name with a dot is a path. And the two
-    // notations escape some characters differently.
-    const needsWholeRows = table.isOnTrial || names.some((name) => !PLAIN_NAME.test(name));
+    // Only a whole row shows whether a name with a dot is a path. And the two notations escape some characters differently.
+    const needsWholeRows = names.some((name) => !PLAIN_NAME.test(name));
     this.reader = needsWholeRows ? undefined : new FieldReader(names);
     this.defaults = fit?.defaults.filter(({ path }) => names.includes(path[0] as string));
     this.offset = shape === 0 ? 0 : `${shape}`.length;
@@ -89,7 +88,8 @@ class PartialRows implements RowSource {
   get(key: string, stored = this.table.stored(key)): unknown {
     if (stored === undefined) return undefined;
     const { table } = this;
-    const row = shapeOf(stored) === table.schema.shape ? this.reader?.read(stored, this.offset) : undefined;
+    const isPartial = shapeOf(stored) === table.schema.shape && !table.mayBeUnfit(key);
+    const row = isPartial ? this.reader?.read(stored, this.offset) : undefined;
     if (row === undefined) return this.pick(key, table.get(key, stored));
     // A default is added at the end, so the fields have to be put in order again.
     return addDefaults(this.defaults, row) ? this.pick(key, row) : inProgramRealm(row);

@@ -58,7 +58,7 @@ const repeatable = new WeakSet<RowMigration>();
 const MAX_CLOCK_READS = 100_000;
 
 /**
- * @param isTrial whether to run each migration twice, as its first use always does
+ * @param runsTwice whether to run each migration twice, as its first use always does
  * @throws what a migration throws, or TypeError if it would destroy the row or is not pure
  */
 export function upgradeRow(
@@ -66,14 +66,14 @@ export function upgradeRow(
   row: unknown,
   from: number,
   to = schema.shape,
-  isTrial = false,
+  runsTwice = false,
 ): unknown {
   for (let at = from; at < to; at++) {
     const migration = schema.migrations[at]!;
     const { up, keeps = [] } = migration;
     const fault = (what: string): TypeError => new TypeError(`migration ${at + 1} of ${schema.name} ${what}`);
     const isFirst = !repeatable.has(migration);
-    const copy = isFirst || isTrial ? inProgramRealm(copyOf(row)) : undefined;
+    const copy = isFirst || runsTwice ? inProgramRealm(copyOf(row)) : undefined;
     const wasNull = row === null;
     const before = keeps.map((field) => copyOf(valueAt(row, field)));
     try {

@@ -1,4 +1,5 @@
 import { attempt } from '@coterie/contract';
+import { decodeKey } from '../storage/keys.js';
 import { Prefix, firstWith, pairsWith, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import {
@@ -10,11 +11,13 @@ import {
   type DerivedIndex,
 } from '../definition/catalog.js';
 import { indexValues, mustBeUnique, refuseHidden } from '../definition/index-values.js';
-import { isScan, scanOf, type Scan } from '../definition/scans.js';
+import { withRecordedDefaults } from '../definition/recorded-defaults.js';
+import { isScan, isUnproven, scanOf, type PossibleRename, type Scan } from '../definition/scans.js';
 import { isStored, type DeclaredIndex, type TableSchema } from '../definition/table-schema.js';
 import { pendingPrefix, presenceKey, setEntry } from './derived-entries.js';
 import { duplicateRows, markDuplicate, unmarkDuplicate } from './duplicates.js';
-import { withDefaults } from './fitting.js';
+import { initialRenames, renameIn } from './field-changes.js';
+import { faultOf, withDefaults } from './fitting.js';
 import type { Indexed } from './held-rows.js';
 import { describe } from './invocation.js';
 import { decodeRow, encodeRow, inRow, shapeOf, storedRow, upgradeRow } from './rows.js';
@@ -26,6 +29,7 @@ import { decodeRow, encodeRow, inRow, shapeOf, storedRow, upgradeRow } from './r
 export const MAX_INLINE_ROWS = 1000;
 export const MAX_INLINE_BYTES = 256 * 1024;
 const NO_INDEXES: readonly DerivedIndex[] = [];
+const NO_RENAMES: readonly PossibleRename[] = [];
 const EMPTY: Keyspace = { get: () => undefined, seek: () => undefined, count: () => 0 };
 
 /** What a derived index lacks. */
@@ -38,7 +42,10 @@ interface Lag {
 
 /** The stored rows of one table in one transaction, with their index entries. Keys and rows are encoded. */
 export class StoredTable {
+  /** The schema with which the stored rows are read. It differs from {@link declaredSchema} in recorded defaults. */
+  readonly schema: TableSchema;
   readonly prefix: string;
+  readonly isUnproven: boolean;
   /** Whether the table was cleared, so that {@link writes} is a separate write set. */
   isCleared = false;
   /** The derived indexes whose entries this code can compute. */
@@ -50,13 +57,16 @@ export class StoredTable {
   /** The values that this transaction has added to unique indexes. */
   private readonly claims: (readonly [CatalogIndex, string])[] = [];
   private lags: Map<DerivedIndex, Lag> | undefined;
+  private knownRenames: readonly PossibleRename[] | undefined;
   private added = 0;
 
   constructor(
-    readonly schema: TableSchema,
+    readonly declaredSchema: TableSchema,
     readonly catalog: CatalogTable,
     public writes: WriteSet,
   ) {
+    const schema = (this.schema = withRecordedDefaults(declaredSchema, catalog));
+    this.isUnproven = isUnproven(catalog, schema);
     this.prefix = rowPrefix(schema.storedAs);
     this.scan = scanOf(catalog, schema.fit?.digest);
     this.derived =
@@ -67,6 +77,26 @@ export class StoredTable {
 
   get size(): number {
     return rowCountOf(this.writes, this.schema.storedAs) + this.added;
+  }
+
+  get renames(): readonly PossibleRename[] {
+    const { scan, schema } = this;
+    if (!this.isUnproven) return NO_RENAMES;
+    if (scan !== undefined) return scan.renames ?? NO_RENAMES;
+    return (this.knownRenames ??= initialRenames(this.writes, this.catalog, schema));
+  }
+
+  /** Says which value of the row handlers would miss if this code has renamed a field, or returns undefined. */
+  renameIn(stored: string): string | undefined {
+    const { renames, schema } = this;
+    return renames.length === 0
+      ? undefined
+      : attempt(() => renameIn(schema, renames, decodeRow(schema, stored)));
+  }
+
+  /** Returns why the stored row does not fit this code, or undefined if it does. */
+  faultOf(key: string, stored: string): string | undefined {
+    return this.renameIn(stored) ?? faultOf(this.schema, key, stored);
   }
 
   /**
@@ -100,6 +130,9 @@ export class StoredTable {
 
   /** Stores the defaults that a row lacks. Returns why that is impossible, if it is. */
   storeDefaults(key: string, stored: string): string | undefined {
+    // The default must not take the place of a value that is stored under the field's former name.
+    const rename = this.renameIn(stored);
+    if (rename !== undefined) return rename;
     const earlierClaims = this.claims.length;
     try {
       const complete = withDefaults(this.schema, stored, this.catalog.shape);
@@ -112,12 +145,16 @@ export class StoredTable {
     return undefined;
   }
 
-  /** Stores the defaults of the pending rows, and returns whether an index now lists all rows under their defaults. */
-  catchUpDefaults(): boolean {
+  /** Stores the defaults of the pending rows. Returns undefined if an index now lists all rows under their defaults. */
+  catchUpDefaults(): Lag | undefined {
     const { scan } = this;
     // A cleared table has only the rows of this transaction.
-    if (this.isCleared) return true;
-    return scan?.defaults === 'stored' && !this.catchUp(scan).isBehind;
+    if (this.isCleared) return undefined;
+    if (scan?.unstored !== undefined)
+      return { isBehind: false, failure: defaultsFailure(scan.unstored.key, scan.unstored.reason) };
+    const lag = scan?.defaults === 'stored' ? this.catchUp(scan) : { isBehind: true, failure: undefined };
+    if (!lag.isBehind && lag.failure === undefined) return undefined;
+    return { ...lag, failure: lag.failure ?? scan?.backfill?.error };
   }
 
   /** Stores a row in the shape of the catalog. @throws what a migration throws */
@@ -178,7 +215,8 @@ export class StoredTable {
       if (index === this.scan) {
         // The mark stays until the scan has checked the row, and reported any fault.
         const stored = writes.get(this.prefix + key);
-        if (stored !== undefined) this.storeDefaults(key, stored);
+        const reason = stored && this.storeDefaults(key, stored);
+        if (reason !== undefined) lag.failure ??= defaultsFailure(key, reason);
         continue;
       }
       try {
@@ -203,7 +241,7 @@ export class StoredTable {
       const { fields, backfill } = index;
       const derived = this.derived.find((each) => each === index);
       const declared = derived ? this.declared(derived) : this.declarationOf(index);
-      const lacksDefaults = declared?.hasDefault === true && !this.catchUpDefaults();
+      const lacksDefaults = declared?.hasDefault === true && this.catchUpDefaults() !== undefined;
       const isBehind = derived !== undefined && this.catchUp(derived).isBehind;
       // Code without the index does not rely on it, and the build reports a duplicate that such code writes. While an
       // index is stuck, commands have to be able to repair its rows.
@@ -240,7 +278,8 @@ export class StoredTable {
 
   private get mayLackUniqueDefault(): boolean {
     const { scan, schema } = this;
-    if (scan === undefined || (scan.defaults === 'stored' && scan.hasPending !== true)) return false;
+    if (scan === undefined || (scan.defaults === 'stored' && !scan.hasPending && !scan.unstored))
+      return false;
     return schema.indexes.some(({ unique, hasDefault }) => unique && hasDefault);
   }
 
@@ -328,4 +367,8 @@ export class StoredTable {
     if (this.added !== 0) this.writes.put(Prefix.rowCount + this.schema.storedAs, `${this.size}`);
     this.added = 0;
   }
+}
+
+function defaultsFailure(key: string, reason: string): string {
+  return `the defaults of the row ${JSON.stringify(decodeKey(key))} cannot be stored: ${reason}`;
 }

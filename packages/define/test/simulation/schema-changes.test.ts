@@ -294,6 +294,32 @@ describe('a schema that the stored rows do not fit', function () {
     });
 });
 
+describe('a removal that stops the rollout', function () {
+  this.timeout(300_000);
+
+  it('names the remedies for a renamed table, and goes on when the operator accepts it on an old node', async () => {
+    const renamed = codeOf(table(Device, { storedAs: 'hosts' }));
+    const site = await Site.of(plain);
+    await site.install(1, renamed);
+    await assert.rejects(site.on(1).get('d1'), /may be the removed table devices under another name/);
+    assert.equal(await site.becomesReady(1), false);
+    assert.match(await site.problems(), /storedAs: 'devices'.*"coterie accept-rows ipam devices"/s);
+    assert.equal(await site.accept(2), true);
+    assert.ok(await site.becomesReady(1));
+    assert.deepEqual([await site.on(1).get('d1'), await site.problems()], [undefined, '']);
+  });
+
+  it('reports a renamed field together with the nodes that require its old name', async () => {
+    const site = await Site.of(withCredits, { fields: { credits: 250 } });
+    assert.equal(await site.deploy(1, codeOf(table(Device.extend({ cents: z.number().default(0) })))), false);
+    assert.match(
+      await site.problems(),
+      /still require: \/credits.*3 of the 3 rows.*add a migration that moves its values.*"coterie accept-rows ipam devices"/s,
+    );
+    await assert.rejects(site.on(1).get('d1'), UNFIT_READ);
+  });
+});
+
 describe('an unchanged schema', function () {
   this.timeout(300_000);
 
@@ -331,10 +357,10 @@ describe('older faults', function () {
     assert.ok(await site.deploy(1, codeOf(table(colours('red').extend({ note: z.string().optional() })))));
     assert.deepEqual(await site.on(1).get('d1'), { host: 'h1', colour: 'blue' });
     assert.equal(await site.deploy(1, codeOf(table(colours('red').extend({ credits: z.number() })))), false);
-    assert.match(await site.problems(), /2 of the 3 rows .* rows "d0", "d2": \/credits/);
+    assert.match(await site.problems(), /3 of the 3 rows .* rows "d0", "d2": \/credits/);
   });
 
-  it('stop no later change if there are more than the engine remembers', async () => {
+  it('stop no later change if there are more than the engine lists, and hide no fault in another field', async () => {
     const site = await Site.of(narrow, { nodes: 1, rows: 0 });
     await site.on(1).put('first', { host: 'f' });
     await site.rollOut(wide);
@@ -342,6 +368,8 @@ describe('older faults', function () {
     await site.rollOut(narrow);
     await site.rollOut(codeOf(table(colours('red').extend({ note: z.string().optional() }))));
     assert.match(await site.problems(), /150 of the 151 rows/);
+    await site.on(1).remove('first');
+    assert.equal(await site.deploy(1, codeOf(table(colours('red').extend({ credits: z.number() })))), false);
   });
 
   it('do not excuse a second attempt after a rollback', async () => {
@@ -429,16 +457,42 @@ describe('the build of an index', function () {
 
 describe('the conformance suite', function () {
   this.timeout(300_000);
-  const rehearse = (definition: Code, fields: Row): Promise<void> =>
+  const rehearse = (definition: Code, fields: Row, earlier = plain, earlierFields: Row = {}): Promise<void> =>
     engineConformance({
       definition,
       change: (client, n) => client.put(`d${n}`, { host: 'h', ...fields }),
-      earlier: { definition: plain, change: (client, n) => client.put(`d${n}`, { host: 'h' }) },
+      earlier: {
+        definition: earlier,
+        change: (client, n) => client.put(`d${n}`, { host: 'h', ...earlierFields }),
+      },
     })
       .find(({ title }) => title.startsWith('rolls out'))!
       .run();
 
   it('passes a new default', () => rehearse(indexedEnv, { env: 'test' }));
+
+  it('fails a renamed field with a default', () =>
+    assert.rejects(
+      rehearse(
+        codeOf(table(Device.extend({ cents: z.number().default(0) }))),
+        { cents: 1 },
+        optionalCredits,
+        { credits: 250 },
+      ),
+      /node 1 does not become ready: .*\/credits has been removed, and the row lacks the new field cents/,
+    ));
+
+  it('fails a renamed table', () =>
+    assert.rejects(
+      rehearse(codeOf(table(Device, { storedAs: 'hosts' })), {}),
+      /node 1 does not become ready: .*removes tables that have rows: devices \(3\)/,
+    ));
+
+  it('fails a required field that is removed in one step', () =>
+    assert.rejects(
+      rehearse(plain, {}, withCredits, { credits: 1 }),
+      /node 1 does not become ready: .*other nodes still require: \/credits/,
+    ));
 
   it('fails a new required field, although no change reads an old row', () =>
     assert.rejects(

@@ -23,26 +23,41 @@ describe('a change of a schema beside the previous release', function () {
     oldWithCredits = codeOf(released.table(WithCredits), released);
   });
 
-  it('only warns of the unfit rows that an upgrade of Coterie finds', async () => {
+  it('stops at no row during an upgrade of Coterie or its rollback, and reports the unfit rows', async () => {
     const site = await Site.of(oldPlain);
-    await site.rollOut(oldWithCredits);
-    await site.rollOut(withCredits);
-    assert.deepEqual(await site.on(1).get('d1'), { host: 'h1' });
-    assert.match(
-      await site.problems(),
-      /^In the engine ipam, 3 of the 3 rows of devices \(100 %\) do not fit the schema/,
-    );
-    await site.rollOut(oldWithCredits);
-    assert.deepEqual([await site.problems(), site.catalog().derived], ['', []]);
+    assert.equal(await site.deploy(1, oldWithCredits), false);
+    await site.accept(1);
+    for (const code of [oldWithCredits, withCredits, oldWithCredits, withCredits]) {
+      await site.rollOut(code);
+      assert.deepEqual(await site.on(1).get('d1'), { host: 'h1' });
+      assert.match(
+        await site.problems(),
+        /^In the engine ipam, 3 of the 3 rows of devices \(100 %\) do not fit the schema/,
+      );
+      assert.equal(site.catalog().derived!.length, 1);
+    }
   });
 
-  for (const nodes of [1, 3])
-    it(`only warns if the schema has changed during a return to that release, in a ring of ${nodes}`, async () => {
-      const site = await Site.of(plain, { nodes });
-      await site.rollOut(oldWithCredits);
-      await site.rollOut(withCredits);
-      assert.deepEqual(await site.on(1).get('d1'), { host: 'h1' });
+  it('writes no further record in a mixed ring once the rows are checked', async () => {
+    const site = await Site.of(codeOf(released.table(WithEnv).index('env'), released), {
+      rows: 250,
+      fields: { env: 'test' },
     });
+    assert.ok(await site.deploy(1, indexedEnv));
+    for (const node of site.c.ids) await site.on(node).put(`from ${node}`, { host: 'h', env: 'prod' });
+    assert.deepEqual([await site.problems(1), await site.problems(2)], ['', '']);
+    const engine = site.c.node(1).engine(indexedEnv.engine) as unknown as { dump(): { revision: number } };
+    const { revision } = engine.dump();
+    await site.c.run(20_000);
+    assert.equal(engine.dump().revision, revision);
+  });
+
+  it('does not take a table that was renamed during a return to that release for a new mistake', async () => {
+    const site = await Site.of(plain, { nodes: 1 });
+    await site.rollOut(codeOf(released.table(Device, { storedAs: 'hosts' }), released));
+    await site.on(1).put('new', { host: 'n' });
+    assert.ok(await site.deploy(1, codeOf(table(Device, { storedAs: 'hosts' }))));
+  });
 
   it('stops the first faulty change after the upgrade', async () => {
     const site = await Site.of(oldPlain);
@@ -61,7 +76,8 @@ describe('a change of a schema beside the previous release', function () {
   it('indexes the defaults of all rows, although an earlier one does not fit', async () => {
     const site = await Site.of(codeOf(released.table(), released), { nodes: 1, rows: 300 });
     await site.on(1).put('a', { host: 7 });
-    assert.ok(await site.deploy(1, indexedEnv));
+    assert.equal(await site.deploy(1, indexedEnv), false);
+    await site.accept(1);
     assert.equal(await site.on(1).count('env', 'prod'), 301);
     assert.match(await site.problems(), /row "a": \/host/);
   });

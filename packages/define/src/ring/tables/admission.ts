@@ -1,6 +1,7 @@
 import type { Owner } from '@coterie/contract';
 import { catalogIndexOf, named, rowCountOf, type CatalogTable } from '../../definition/catalog.js';
-import { derivationsOf, isExcused, isOnTrial, scanOf } from '../../definition/scans.js';
+import { derivationsOf, isUnproven, onlyWarns, scanOf } from '../../definition/scans.js';
+import { possibleTableRename, type TableRename } from '../../definition/table-sets.js';
 import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
 import { pendingPrefix } from '../../handlers/derived-entries.js';
 import { MAX_INLINE_ROWS } from '../../handlers/stored-table.js';
@@ -8,7 +9,7 @@ import { pairsWith } from '../../storage/keyspace.js';
 import { hasNewFaults } from '../../handlers/unfit-rows.js';
 import type { CodeSummary } from '../../wire/index.js';
 import type { Replica } from '../replica.js';
-import { hasIndexedDefault } from './scan-changes.js';
+import { hasIndexedDefault, requiredByMembers, withoutMigration } from './scan-changes.js';
 
 /**
  * Keeps a starting node from being ready until the stored rows fit its schemas, and its indexes are built. That stops
@@ -29,7 +30,11 @@ export class Admission {
   /** @param isCurrent false if another part of the cluster may have later rows */
   update(isCurrent: boolean): void {
     if (this.isAdmitted) return;
-    const reason = this.schemas.map((schema) => this.reasonFor(schema)).find((each) => each !== undefined);
+    const renamed = this.tableRename?.from[0];
+    const reason =
+      renamed === undefined
+        ? this.schemas.map((schema) => this.reasonFor(schema)).find((each) => each !== undefined)
+        : `the table ${renamed} may have been renamed`;
     if (reason !== undefined) this.waiting ??= this.owner.child();
     this.waiting?.setUnready(reason);
     this.hasReason = reason !== undefined;
@@ -39,7 +44,9 @@ export class Admission {
   /** While this node waits, its jobs might spend their attempts on rows that members with the earlier code can read. */
   leavesToOthers(action: string): boolean {
     if (!this.hasReason) return false;
+    const renamed = this.tableRename?.from[0];
     const isEarlier = ({ tables }: CodeSummary): boolean =>
+      (renamed !== undefined && named(tables, renamed) !== undefined) ||
       this.schemas.some((schema) => {
         const theirs = named(tables, schema.storedAs)?.derivations;
         return derivationsOf(schema).some((own) => theirs?.includes(own) === false);
@@ -47,13 +54,22 @@ export class Admission {
     return this.replica.peers.codes.some((code) => code.names?.includes(action) === true && isEarlier(code));
   }
 
+  private get tableRename(): TableRename | undefined {
+    const { catalog, store } = this.replica.tables;
+    const names = this.schemas.map(({ storedAs }) => storedAs);
+    return possibleTableRename(store, catalog, names);
+  }
+
   /** Health checks show the reason to anybody, so it contains nothing of the rows. */
   private reasonFor(schema: TableSchema): string | undefined {
     const { catalog, store } = this.replica.tables;
     const table = named(catalog.tables, schema.storedAs);
-    if (table === undefined || rowCountOf(store, table.name) === 0) return undefined;
+    if (table === undefined) return undefined;
+    if (withoutMigration(requiredByMembers(store, schema, table, this.replica.peers), schema).length > 0)
+      return `other nodes still require a field that the new schema of ${schema.name} has removed`;
+    if (rowCountOf(store, table.name) === 0) return undefined;
     const scan = scanOf(table, schema.fit?.digest);
-    if (isOnTrial(table, schema)) {
+    if (isUnproven(table, schema)) {
       if (scan !== undefined && hasNewFaults(store, scan))
         return `stored rows of ${schema.name} do not fit its new schema`;
       if (scan === undefined || scan.backfill !== undefined || scan.unlisted)
@@ -83,7 +99,7 @@ export class Admission {
   /** An index that was stuck before, or that a rollback brings back, only warns. */
   private isNew(table: CatalogTable, { signature, derivation }: DeclaredIndex): boolean {
     return (
-      !isExcused(table, signature) &&
+      !onlyWarns(table, signature) &&
       this.replica.peers.codes.some(
         ({ tables }) => named(tables, table.name)?.derivations.includes(derivation) === false,
       )

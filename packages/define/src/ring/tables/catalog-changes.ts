@@ -1,7 +1,7 @@
 import type { Peers } from '../peers.js';
 import { firstWith, type Keyspace } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
-import type { TableSummary } from '../../wire/index.js';
+import type { CodeSummary, TableSummary } from '../../wire/index.js';
 import {
   dropDerived,
   named,
@@ -10,7 +10,8 @@ import {
   type CatalogIndex,
   type CatalogTable,
 } from '../../definition/catalog.js';
-import { excuse, isScan } from '../../definition/scans.js';
+import { MAX_REMEMBERED, historyWith, isScan } from '../../definition/scans.js';
+import { digestOfTables, possibleTableRename } from '../../definition/table-sets.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
 import { isStored, type DeclaredIndex, type TableSchema } from '../../definition/table-schema.js';
 import { nextScanChange } from './scan-changes.js';
@@ -35,6 +36,32 @@ export function nextChange(
     for (const index of schema.indexes) change ??= addIndex(table, index);
     if (change !== undefined) return change;
   }
+  return noteTables(keyspace, catalog, schemas, peers);
+}
+
+/** The members' code for which the catalog has the right set of tables. This question is asked after every step. */
+const settled = new WeakMap<Catalog, Peers['codes']>();
+
+/** Records the set of tables that all members declare, and ends an operator's acceptance once all voters declare it. */
+function noteTables(
+  keyspace: Keyspace,
+  catalog: Catalog,
+  schemas: readonly TableSchema[],
+  peers: Peers,
+): CatalogChange | undefined {
+  if (settled.get(catalog) === peers.codes) return undefined;
+  const names = schemas.map(({ storedAs }) => storedAs);
+  if (possibleTableRename(keyspace, catalog, names) !== undefined) return undefined;
+  const digest = digestOfTables(names);
+  const isEqual = ({ tables = [] }: CodeSummary): boolean =>
+    digestOfTables(tables.map(({ name }) => name)) === digest;
+  const { history, acceptedByOperator } = catalog.tableSets ?? {};
+  const isDue =
+    history?.at(-1) === digest
+      ? acceptedByOperator !== undefined && peers.lacking(isEqual).length === 0
+      : peers.codes.every(isEqual);
+  if (isDue) return (copy) => void (copy.tableSets = { names, history: historyWith(history, digest) });
+  settled.set(catalog, peers.codes);
   return undefined;
 }
 
@@ -79,7 +106,9 @@ function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): Cat
 
 /** A rollback may bring back an index that has served. Rows that were written without it must not stop that. */
 function retire(table: CatalogTable, { signature, backfill }: CatalogIndex): void {
-  if (backfill === undefined) excuse(table, [signature]);
+  if (backfill !== undefined) return;
+  const others = table.retired?.filter((each) => each !== signature) ?? [];
+  table.retired = [...others, signature].slice(-MAX_REMEMBERED);
 }
 
 function addIndex(table: CatalogTable, declared: DeclaredIndex): CatalogChange | undefined {

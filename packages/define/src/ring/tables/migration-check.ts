@@ -49,14 +49,17 @@ export function verdictOf({ faults, growthBytes }: MigrationCheck, { quota }: Ba
 function checkSlice(
   batch: Batch,
   writes: WriteSet,
-  schema: TableSchema,
+  declared: TableSchema,
   table: CatalogTable,
   check: MigrationCheck,
 ): string {
-  const open = new StoredTable(schema, table, writes);
+  const open = new StoredTable(declared, table, writes);
+  const { schema } = open;
   return visitSlice(batch, writes, open.prefix, check.cursor, (key, stored) => {
     try {
       inRow(key, () => {
+        const rename = open.renameIn(stored);
+        if (rename !== undefined) throw new TypeError(rename);
         const row = upgradeRow(schema, storedRow(stored), shapeOf(stored), schema.shape, true);
         const migrated = encodeRow(row, schema.shape);
         addDefaults(schema.fit?.defaults, row);

@@ -1,18 +1,22 @@
+import { isDeepStrictEqual } from 'node:util';
 import { dropDerived, named, rowPrefix, type Catalog, type CatalogTable } from '../../definition/catalog.js';
+import { outlineOf, requirementsOf } from '../../definition/outline.js';
+import { defaultsToRecord } from '../../definition/recorded-defaults.js';
 import {
-  MAX_REMEMBERED,
   NO_SCHEMA,
   SCAN_SIGNATURE,
   digestOf,
-  excuse,
-  isOnTrial,
+  historyWith,
   isScan,
+  isUnproven,
   scanOf,
+  type Requirement,
   type Scan,
 } from '../../definition/scans.js';
 import type { TableSchema } from '../../definition/table-schema.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
-import { hasEntries, hasNewFaults } from '../../handlers/unfit-rows.js';
+import { initialRenames, storedOutline } from '../../handlers/field-changes.js';
+import { hasEntries, hasNewFaults, hasOlderFaults, isListedFor } from '../../handlers/unfit-rows.js';
 import { firstWith, type Keyspace } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
 import type { Peers } from '../peers.js';
@@ -33,68 +37,98 @@ export function nextScanChange(
   if (settled.get(table) === peers.codes) return undefined;
   const digest = digestOf(schema);
   const scan = scanOf(table, digest);
-  const digests = peers.codes
-    .flatMap(({ tables }) => named(tables, table.name) ?? [])
-    .map((each) => each.digest);
+  const digests = digestsOf(table, peers);
+  const isEverywhere = digests.every((each) => each === digest);
   const change =
-    forgetHistory(table, digests) ??
     (scan === undefined ? addScan(schema, table) : review(keyspace, scan)) ??
-    (digests.every((each) => each === digest) ? accept(keyspace, table, digest) : undefined) ??
-    endWaivers(table, digest, peers) ??
+    (scan && noteRequired(scan, requiredByMembers(keyspace, schema, table, peers))) ??
+    (isEverywhere ? prove(keyspace, table, digest) : undefined) ??
+    endAcceptance(table, digest, peers) ??
     (scan && storeDefaults(schema, table, scan, peers)) ??
-    dropScan(table, [digest, table.accepted?.at(-1), ...digests]);
+    (isEverywhere && table.history?.at(-1) === digest ? recordDefaults(schema, table, scan) : undefined) ??
+    dropScan(table, [digest, table.history?.at(-1), ...digests]);
   if (change === undefined && scan?.hasUnfit !== true) settled.set(table, peers.codes);
   return change;
 }
 
-/** A member of 0.1.10 does not say which schema it has, so the next schema may be one that is already in use. */
-function forgetHistory(
-  { accepted }: CatalogTable,
-  digests: readonly (string | undefined)[],
-): TableChange | undefined {
-  if (accepted === undefined || !digests.includes(undefined)) return undefined;
-  return (table) => {
-    excuse(table, accepted);
-    delete table.accepted;
-  };
+/** The fields that an unproven schema has removed although members still require them. */
+export function requiredByMembers(
+  keyspace: Keyspace,
+  schema: TableSchema,
+  table: CatalogTable,
+  peers: Peers,
+): Requirement[] {
+  if (!isUnproven(table, schema)) return [];
+  return [...new Set(digestsOf(table, peers))].sort().flatMap((digest) => {
+    const other = digest === digestOf(schema) ? undefined : storedOutline(keyspace, scanOf(table, digest));
+    return other === undefined ? [] : requirementsOf(other, outlineOf(schema));
+  });
+}
+
+/** A migration is expected to restore the fields that it has removed, and each write checks that it does. */
+export function withoutMigration(required: readonly Requirement[], { shape }: TableSchema): Requirement[] {
+  return required.filter((each) => each.shape === shape);
+}
+
+function digestsOf({ name }: CatalogTable, { codes }: Peers): string[] {
+  return codes.flatMap(({ tables }) => named(tables, name)?.digest ?? []);
 }
 
 function addScan(schema: TableSchema, current: CatalogTable): TableChange | undefined {
   const { fit } = schema;
   if (fit === undefined) return undefined;
   return (table, writes, catalog) => {
+    const renames = isUnproven(current, schema) ? initialRenames(writes, current, schema) : [];
     const scan: Scan = {
       ...{ fields: [], unique: false, signature: SCAN_SIGNATURE, since: 0, derivation: fit.digest },
       ...{ id: catalog.nextIndexId++, auxiliaryId: catalog.nextIndexId++ },
-      ...(isOnTrial(current, schema) && { isOnTrial: true }),
+      ...(isUnproven(current, schema) && { isUnproven: true }),
+      ...(renames.length > 0 && { renames }),
       ...(hasIndexedDefault(schema) && { defaults: 'storing' }),
     };
     beginPass(writes, table, scan);
     (table.derived ??= []).push(scan);
-    writes.set(presenceKey(scan), '');
+    writes.set(presenceKey(scan), JSON.stringify(outlineOf(schema)));
   };
 }
 
 /** Notices that listed rows have been repaired. Only another pass can tell whether the unlisted ones have been too. */
 function review(keyspace: Keyspace, scan: Scan): TableChange | undefined {
   const own = (table: CatalogTable): Scan => scanOf(table, scan.derivation)!;
-  if (scan.hasUnfit === true && !hasEntries(keyspace, scan)) return (table) => delete own(table).hasUnfit;
-  if (!scan.unlisted || scan.backfill !== undefined || hasNewFaults(keyspace, scan)) return undefined;
-  return (table, writes) => beginPass(writes, table, own(table));
+  const { unlisted, unlistedOlder, unstored, backfill } = scan;
+  // An operator has said that the fields are unrelated, so the rows that were listed for them may fit after all.
+  if (scan.renames !== undefined && scan.isUnproven !== true)
+    return (table, writes) => (delete own(table).renames, beginPass(writes, table, own(table)));
+  const needsPass =
+    (unlisted && !hasNewFaults(keyspace, scan)) ||
+    (unlistedOlder && !hasOlderFaults(keyspace, scan)) ||
+    (unstored && !isListedFor(keyspace, scan, unstored.key, unstored.reason));
+  if (needsPass) return backfill ? undefined : (table, writes) => beginPass(writes, table, own(table));
+  if (scan.hasUnfit !== true || hasEntries(keyspace, scan)) return undefined;
+  return (table) => void (delete own(table).hasUnfit, delete own(table).faultyFields);
 }
 
-/** Ends the trial of a schema that all members have. A return to an earlier schema forgets the later ones. */
-function accept(keyspace: Keyspace, current: CatalogTable, digest: string): TableChange | undefined {
-  const { accepted = [], excused } = current;
-  if (accepted.at(-1) === digest) return undefined;
-  const scan = scanOf(current, digest);
-  if (scan?.isOnTrial === true && (scan.backfill || scan.hasPending || hasNewFaults(keyspace, scan)))
-    return undefined;
-  const at = accepted.indexOf(digest);
+function noteRequired(scan: Scan, required: Requirement[]): TableChange | undefined {
+  if (isDeepStrictEqual(scan.required ?? [], required)) return undefined;
   return (table) => {
-    table.accepted = [...(at < 0 ? accepted : accepted.slice(0, at)), digest].slice(-MAX_REMEMBERED);
-    if (excused !== undefined) table.excused = excused.filter((each) => each !== digest);
-    if (digest !== NO_SCHEMA) delete scanOf(table, digest)!.isOnTrial;
+    const copy = Object.assign(scanOf(table, scan.derivation)!, { required }) as Scan;
+    if (required.length === 0) delete copy.required;
+  };
+}
+
+/** Enters a schema that all members have into the history, once the rows fit it. */
+function prove(keyspace: Keyspace, current: CatalogTable, digest: string): TableChange | undefined {
+  const { history, retired } = current;
+  if (history?.at(-1) === digest) return undefined;
+  const scan = scanOf(current, digest);
+  if (scan?.isUnproven === true && (scan.backfill || scan.hasPending || hasNewFaults(keyspace, scan)))
+    return undefined;
+  return (table) => {
+    table.history = historyWith(history, digest);
+    if (retired !== undefined) table.retired = retired.filter((each) => each !== digest);
+    if (digest === NO_SCHEMA) return;
+    delete scanOf(table, digest)!.isUnproven;
+    delete scanOf(table, digest)!.renames;
   };
 }
 
@@ -102,16 +136,16 @@ function accept(keyspace: Keyspace, current: CatalogTable, digest: string): Tabl
  * An operator accepts faults for one rollout. It is over when all voters have this schema, and no index with such a fault
  * is left. Absent voters count, because a node that restarts is no rollback.
  */
-function endWaivers(current: CatalogTable, digest: string, peers: Peers): TableChange | undefined {
-  const { name, waived = [], indexes, derived = [] } = current;
+function endAcceptance(current: CatalogTable, digest: string, peers: Peers): TableChange | undefined {
+  const { name, acceptedByOperator = [], indexes, derived = [] } = current;
   const isInUse = (each: string): boolean =>
     each === digest || [...indexes, ...derived].some(({ signature }) => signature === each);
   if (
-    waived.every(isInUse) ||
+    acceptedByOperator.every(isInUse) ||
     peers.lacking(({ tables }) => named(tables, name)?.digest === digest).length > 0
   )
     return undefined;
-  return (table) => void (table.waived = waived.filter(isInUse));
+  return (table) => void (table.acceptedByOperator = acceptedByOperator.filter(isInUse));
 }
 
 /**
@@ -124,17 +158,27 @@ function storeDefaults(
   scan: Scan,
   peers: Peers,
 ): TableChange | undefined {
-  const { name, accepted, oldestShape } = current;
+  const { name, history, oldestShape } = current;
   const digest = scan.derivation;
   if (scan.defaults !== undefined || schema.fit!.defaults.length === 0) return undefined;
   const isRolledOut = (): boolean =>
-    accepted?.at(-1) === digest &&
+    history?.at(-1) === digest &&
     oldestShape === schema.shape &&
     scan.backfill === undefined &&
     peers.lacking(({ tables }) => named(tables, name)?.digest === digest).length === 0;
   if (!hasIndexedDefault(schema) && !isRolledOut()) return undefined;
   return (table, writes) =>
     beginPass(writes, table, Object.assign(scanOf(table, digest)!, { defaults: 'storing' }));
+}
+
+function recordDefaults(schema: TableSchema, current: CatalogTable, scan?: Scan): TableChange | undefined {
+  const areStored = scan?.defaults === 'stored' && scan.hasPending !== true && scan.unstored === undefined;
+  const list = defaultsToRecord(schema, current, areStored);
+  if (isDeepStrictEqual(current.recordedDefaults ?? [], list)) return undefined;
+  return (table) => {
+    if (list.length > 0) table.recordedDefaults = list;
+    else delete table.recordedDefaults;
+  };
 }
 
 /** Unlike an index, a scan is not kept for an absent node, which scans again when it returns. */
@@ -146,10 +190,14 @@ function dropScan(
   return unused && ((table, _, catalog) => dropDerived(catalog, table, unused.id));
 }
 
-function beginPass(keyspace: Keyspace, { name }: CatalogTable, scan: Scan): void {
+export function beginPass(keyspace: Keyspace, { name }: CatalogTable, scan: Scan): void {
   // Until the pass has counted them again, it is unknown which rows do not fit.
-  if (scan.unlisted) scan.isChecked = false;
+  if (scan.unlisted || scan.unlistedOlder) scan.isChecked = false;
+  if (scan.unstored !== undefined) scan.defaults = 'storing';
   delete scan.unlisted;
+  delete scan.unlistedOlder;
+  delete scan.unstored;
+  scan.passes = (scan.passes ?? 0) + 1;
   if (firstWith(keyspace, rowPrefix(name)) === undefined) endPass(scan);
   else scan.backfill = { cursor: '', rows: 0 };
 }

@@ -1,0 +1,50 @@
+/*
+ * Each scan stores an outline of its schema, so that other code can tell which fields it has added and removed.
+ */
+import { titleOfPath } from './field-paths.js';
+import type { Path } from './structure.js';
+import type { DeclaredField } from './row-fit.js';
+import type { PossibleRename, Requirement } from './scans.js';
+import type { TableSchema } from './table-schema.js';
+
+type Need = 'optional' | 'required' | 'requiredInBranch';
+
+export interface Outline {
+  readonly shape: number;
+  readonly fields: readonly (readonly [path: Path, need: Need])[];
+}
+
+export function outlineOf({ shape, fit }: TableSchema): Outline {
+  const needOf = ({ isRequired, isInBranch }: DeclaredField): Need =>
+    isRequired ? (isInBranch ? 'requiredInBranch' : 'required') : 'optional';
+  return { shape, fields: fit?.fields.map((field) => [field.path, needOf(field)]) ?? [] };
+}
+
+/** Pairs each field that has been removed with the fields that have been added to the same object. */
+export function possibleRenames(before: Outline, after: Outline): PossibleRename[] {
+  const added = onlyIn(after, before).map(([path]) => path);
+  return onlyIn(before, after).flatMap(([from]) => {
+    const to = added.filter((path) => parentOf(path) === parentOf(from)).map((path) => `${path.at(-1)}`);
+    return to.length > 0 ? { from, to } : [];
+  });
+}
+
+/** The fields that other code requires, and that this code has removed. */
+export function requirementsOf(other: Outline, own: Outline): Requirement[] {
+  const { shape } = other;
+  if (shape > own.shape) return [];
+  // The rows that a migration writes may belong to another branch, and then rightly lack the field.
+  const counts = (need: Need): boolean => need === 'required' || (need !== 'optional' && shape === own.shape);
+  return onlyIn(other, own).flatMap(([path, need]) => (counts(need) ? { path, shape } : []));
+}
+
+/** The fields that `other` lacks. An object of which `other` declares no field may still have any, as a record does. */
+export function onlyIn(one: Outline, other: Outline): Outline['fields'] {
+  const titles = new Set(other.fields.map(([path]) => titleOfPath(path)));
+  const parents = new Set(other.fields.map(([path]) => parentOf(path)));
+  return one.fields.filter(([path]) => !titles.has(titleOfPath(path)) && parents.has(parentOf(path)));
+}
+
+function parentOf(path: Path): string {
+  return titleOfPath(path.slice(0, -1));
+}
