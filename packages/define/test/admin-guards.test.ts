@@ -92,6 +92,12 @@ describe("The options of an administrator's request", () => {
     assert.deepEqual([await keeps(), await keeps({ keepUnknown: true })], [undefined, true]);
   });
 
+  it('pass the source of a load or an amendment to the node', async () => {
+    const [admin, options] = [adminOf([]), { source: 'a.csv' }];
+    for (const request of [admin.load('rows', [], options), admin.amend('rows', [], [], {}, options)])
+      assert.equal(Reflect.get(Object(await request), 'source'), 'a.csv');
+  });
+
   it('are off by default, and refused if they are misspelt or of another type', async () => {
     const admin = adminOf([]);
     const flagsOf = async (options?: object): Promise<unknown[]> => [

@@ -36,6 +36,46 @@ describe('A bulk repair', () => {
     assert.deepEqual(await rows(), [row(0, 'test'), row(1, 'test'), row(2, 'test'), row(3, 'prod')]);
   });
 
+  const logged = (): string[] =>
+    site.c.node(1).log.flatMap((line) => /an administrator (has .*?)( \{|\s*\(?uid|$)/.exec(line)?.[1] ?? []);
+
+  it('is logged with its filter, unless it changes nothing', async () => {
+    await amend({ env: 'prod' });
+    await amend({ env: 'test' }, [['host', '<=', 'h0']]);
+    await amend('delete', [
+      ['env', '=', 'test'],
+      ['host', '!=', new Date(0)],
+    ]);
+    assert.deepEqual(logged(), [
+      "has changed 1 rows of devices where host <= 'h0'",
+      "has deleted 2 rows of devices where env = 'test' and host != 1970-01-01T00:00:00.000Z",
+    ]);
+  });
+
+  it('is logged with its source when it begins, and with its total when the client leaves', async () => {
+    const client = site.newClient(1);
+    for (const key of ['d0', 'd2']) {
+      const [change, rows] = [{ env: 'test' }, [[`new ${key}`, { host: key }]]];
+      await client.call(REPAIR, {
+        kind: 'amend',
+        table: 'devices',
+        keys: [key],
+        where: [],
+        change,
+        source: 'a\n',
+      });
+      await client.call(REPAIR, { kind: 'load', table: 'devices', rows, replace: false, source: 'b.csv' });
+    }
+    await client.close();
+    await site.c.run(100);
+    assert.deepEqual(logged(), [
+      "has begun to change rows of devices from 'a\\n'",
+      "has begun to import rows into devices from 'b.csv'",
+      "has changed 2 rows of devices from 'a\\n'",
+      "has imported 2 rows into devices from 'b.csv'",
+    ]);
+  });
+
   it('changes no row if one would violate the schema or a unique index, or if the request is malformed', async () => {
     const before = await rows();
     await assert.rejects(amend({ env: 'lab' }), /\/env/);
