@@ -448,8 +448,9 @@ export const MUTATED = {
   'packages/cli/src/sql/question.ts#answerOf,prepared': ['question.long'],
   'packages/define/src/client/admin/current-connection.ts#wait,attempt,passFence': ['current-connection'],
   'packages/define/src/ring/repair/held-snapshot.ts': ['held-snapshot'],
-  'packages/cli/src/data/bulk-repair.ts#repairMatching,agreedRows,demandAmendments,matchingRows,checkMerge,inBatches':
-    ['bulk-repair'],
+  'packages/cli/src/data/bulk-repair.ts#repairMatching,agreedRows,matchingRows,checkMerge,inBatches': [
+    'bulk-repair',
+  ],
   'packages/cli/src/data/new-file.ts': ['new-file'],
   // Jobs, leases, and members that share a name
   'packages/define/src/ring/actions/late-renewals.ts#nextCheckOf,check,keyOf': ['job-scheduling'],

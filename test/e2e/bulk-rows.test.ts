@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EngineAdmin } from '@coterie/sdk/define';
-import { ROOT } from '@coterie/test-support';
 import { Deployment, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 import { releasedProject } from '@coterie/test-support/projects/released';
 
@@ -146,7 +144,10 @@ describe('many rows of a running service', function () {
         [await client.call('count', 'research'), await client.call('count', 'ops')],
         [500, 200],
       );
-      assert.match(deployment.log(1), /an administrator has deleted 200 rows of devices/);
+      assert.match(
+        deployment.log(1),
+        /an administrator has deleted 200 rows of devices where lastSeen < 2026-07-03T00/,
+      );
 
       // One row stops matching between the search and the repair.
       await using admin = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(1) });
@@ -157,36 +158,42 @@ describe('many rows of a running service', function () {
       assert.deepEqual([await client.call('count', 'sales'), await client.call('get', 6)], [1, undefined]);
     }));
 
-  it('are neither repaired nor read from CSV through a node of the previous release', async () =>
-    Deployment.of(
-      'member',
-      SOURCE.replace(".key('id')", ''),
-      { size: 1, checkout: await releasedProject() },
-      async (deployment) => {
-        const run = async (command: string, ...words: string[]): Promise<string> => {
-          const cli = join(ROOT, 'packages/cli/bin/coterie.js');
-          const args = [cli, command, NAME, 'devices', ...words, '--run-dir', deployment.runDir(1)];
-          return new Promise((resolve) =>
-            execFile(process.execPath, args, (_, out, err) => resolve(out + err)),
-          );
-        };
-        await deployment.client(1).call('count', 'lab');
-        const file = join(deployment.folder, 'devices');
-        writeFileSync(
-          file,
-          '{"id":1,"host":"cam-1","team":"lab","lastSeen":"2026-07-01","place":{"room":"a"}}',
-        );
-        assert.match(await run('import', file, '--key', 'id'), /expected date/);
-        assert.match(await run('import', file, '--key', 'id', '--type', 'lastSeen=date'), /Added 1 row/);
-        assert.match(await run('inspect', '--where', 'lastSeen<2026-07-03'), /cam-1/);
-        writeFileSync(file, `${HEADER}\n${LINES[2]}`);
-        for (const words of [
-          ['import', file, '--key', 'id'],
-          ['delete-row', '--where', 'team=lab', '--yes'],
-          ['set-row', '1', '{"team":"ops"}', '--merge'],
-        ] as [string, ...string[]][])
-          assert.match(await run(...words), /runs Coterie 0\.1\.10.*upgraded node/);
-        assert.equal(await deployment.client(1).call('count', 'lab'), 1);
-      },
-    ));
+  it('are found and repaired when a slow new schema requires a field that they all lack', () =>
+    Deployment.of('member', SOURCE, { size: 1 }, async (deployment) => {
+      const says = async (pattern: RegExp, command: string, ...words: string[]): Promise<void> =>
+        assert.match(await deployment.coterie(1, command, NAME, 'devices', ...words), pattern);
+      const file = join(deployment.folder, 'devices.csv');
+      writeFileSync(file, [HEADER, ...LINES.slice(0, 200)].join('\n'));
+      await deployment.client(1).call('count', 'lab');
+      await says(/Added 200 rows/, 'import', file);
+      await deployment.stop(1);
+      // The check of 100 rows takes as long as a handler may run.
+      const slowly =
+        'const end = process.hrtime.bigint() + 1_000_000n; while (process.hrtime.bigint() < end);';
+      const team = `team: z.string().refine(() => { ${slowly} return true; }), owner: z.string(),`;
+      deployment.start(1, { source: SOURCE.replace('team: z.string(),', team) });
+      await deployment.status(1, /do not fit the new schema/);
+      await says(/cam-199/, 'inspect', '--unfit', '--limit', '1000');
+      await says(
+        /Changed 200 rows\./,
+        'set-row',
+        '--merge',
+        '--where',
+        'owner=null',
+        '{"owner":"it"}',
+        '--yes',
+      );
+      await says(/There are none/, 'inspect', '--unfit');
+    }));
+
+  it('are loaded and changed through a node of the previous release, which ignores their source', async () =>
+    Deployment.of('member', SOURCE, { size: 1, checkout: await releasedProject() }, async (deployment) => {
+      await deployment.client(1).call('count', 'lab');
+      await using admin = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(1) });
+      const row = { id: 1, host: 'cam-1', team: 'lab', lastSeen: new Date(0), place: { room: 'a' } };
+      const options = { source: 'devices.csv' };
+      assert.equal((await admin.load('devices', [{ key: 1, row }], options)).added, 1);
+      assert.equal(await admin.amend('devices', [1], [], { team: 'ops' }, options), 1);
+      assert.equal(await deployment.client(1).call('count', 'ops'), 1);
+    }));
 });

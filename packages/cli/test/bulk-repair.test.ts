@@ -14,8 +14,7 @@ describe('A bulk repair that fails', () => {
   function repair(error: Error, failing: number): Promise<void> {
     let transactions = 0;
     const items = Array.from({ length: 300 }, (_, key) => ({ key, row: { v: 1 } }));
-    const admin: Pick<EngineAdmin, 'rowType' | 'find' | 'amend'> = {
-      rowType: async () => ({}),
+    const admin: Pick<EngineAdmin, 'find' | 'amend'> = {
       find: async () => (failing === 0 ? Promise.reject(error) : { items }),
       amend: async (_, keys) => (++transactions === failing ? Promise.reject(error) : keys.length),
     };
@@ -150,10 +149,27 @@ describe('A bulk repair', () => {
     assert.match(lines.join(), /^No row/);
   });
 
-  it('is refused by a node that cannot test a row in the transaction that changes it', async () => {
-    admin.rowType = async () => undefined;
-    await assert.rejects(repair({ yes: true }), /0\.1\.10/);
+  it('takes a field without values for a misspelling, unless the schema declares it', async () => {
+    const place = { fields: new Map([['rack', {}]]) };
+    admin.rowType = async () => ({ fields: new Map(Object.entries({ owner: {}, 'a.b': {}, place })) });
+    admin.find = async (_, where) => ({ items: String(where).includes('!=') ? [] : [{ key: 1, row: {} }] });
+    admin.amend = async (_, keys) => written.push([...keys]) && 1;
+    for (const field of ['onwer', 'place.row', 'rack', 'owner.name'])
+      await assert.rejects(repair({ where: [`${field}=null`], yes: true }), /no row of t has a value in/);
     assert.deepEqual(written, []);
+    for (const field of ['owner', 'a.b', 'place.rack']) await repair({ where: [`${field}=null`], yes: true });
+    assert.deepEqual(written, [[1], [1], [1]]);
+  });
+
+  it('merges in transactions of a size at which the trial has kept the time limit', async () => {
+    const { tryAmend } = admin;
+    const late = new CoterieError('COTERIE_E_CALL_TIME_LIMIT', 'late');
+    admin.tryAmend = async (...call) => (call[1].length > 120 ? Promise.reject(late) : tryAmend(...call));
+    await repair({ yes: true }, { v: 2 });
+    assert.deepEqual(
+      written.map(({ length }) => length),
+      [100, 100, 100, 100, 50],
+    );
   });
 
   it('changes no row if the rows of different transactions would share a unique value', async () => {

@@ -40,11 +40,17 @@ function find(
   store: PagedStore,
   where: readonly Condition[],
   limit = 1000,
+  hasTime?: () => boolean,
 ): { keys: number[]; slices: number } {
   const result = { keys: [] as number[], slices: 0 };
   for (let after: string | null | undefined; after !== null; result.slices++) {
     const transaction = new Transaction(store, catalog, 0, undefined);
-    const { keys, next } = search(transaction, transaction.open(schemas[0]!), { where, after, limit });
+    const { keys, next } = search(
+      transaction,
+      transaction.open(schemas[0]!),
+      { where, after, limit },
+      hasTime,
+    );
     assert.ok(keys.length <= limit);
     result.keys.push(...keys.map((key) => decodeKey(key) as number));
     after = next;
@@ -146,6 +152,20 @@ describe('a search of a table', () => {
     const large = new PagedStore();
     for (const key of [0, 1, 2]) put(large, [[key, { mail: `${key}`, note: 'x'.repeat(300_000) }]]);
     assert.deepEqual(find(large, [['note', '>', '']]), { keys: [0, 1, 2], slices: 3 });
+  });
+
+  it('ends a slice when its time is up, but only after one row, and the next slice goes on from there', () => {
+    for (const where of [
+      ['home.floor', '=', 1],
+      ['mail', '<', 'm11'],
+    ] as const) {
+      const { keys } = find(store, [where]);
+      let calls = 0;
+      assert.deepEqual(find(store, [where], 1000, () => ++calls % 21 !== 0).keys, keys);
+      const hurried = find(store, [where], 1000, () => false);
+      assert.deepEqual(hurried.keys, keys);
+      assert.ok(hurried.slices >= keys.length, `${hurried.slices} slices`);
+    }
   });
 });
 

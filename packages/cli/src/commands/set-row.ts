@@ -1,6 +1,6 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import { BULK_FLAGS, BULK_HELP, demandAmendments, repairMatching } from '../data/bulk-repair.js';
+import { BULK_FLAGS, BULK_HELP, repairMatching } from '../data/bulk-repair.js';
 import { ANY_KEY_FLAG, KindCheck, warning } from '../data/kind-check.js';
 import { mergeAdvice } from '../data/row-advice.js';
 import { toRowJson } from '../data/row-json.js';
@@ -57,7 +57,6 @@ export default class SetRow extends DaemonCommand {
       const key = await valueOfWord(word);
       const before = await admin.get(table, key);
       if (flags.merge) {
-        await demandAmendments(admin, table);
         if (before === undefined) throw usage(noSuchRow(table, word, key));
         const count = await admin.amend(table, [key], [], row as object).catch(withForms);
         this.log(`${count === 0 ? 'Nothing was changed' : 'Changed'}. It was: ${toRowJson(before.row)}`);

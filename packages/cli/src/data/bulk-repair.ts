@@ -10,7 +10,7 @@ import { toRowJson } from './row-json.js';
 import { SeenValues } from './seen-values.js';
 import { isTooLarge } from './table-import.js';
 
-/** A transaction of this size holds the ring for some milliseconds. */
+/** A transaction of this size holds the ring for some milliseconds, unless the schema is slow. */
 const BATCH_ROWS = 200;
 const SHOWN_ROWS = 5;
 const SHOWN_CHARS = 300;
@@ -52,11 +52,11 @@ export async function repairMatching(admin: EngineAdmin, repair: BulkRepair): Pr
     );
   });
   if (agreed === undefined) return;
-  const { keys, filter } = agreed;
+  const { keys, filter, batchRows } = agreed;
   let changed = 0;
   {
     using progress = new Progress();
-    await inBatches(keys, async (batch) => {
+    await inBatches(keys, batchRows, async (batch) => {
       changed += await admin.amend(table, batch, filter.conditions, change);
       progress.show(changed, changed / keys.length);
     }).catch((error: unknown) => {
@@ -81,10 +81,8 @@ function continued(error: unknown, rest: string): unknown {
 async function agreedRows(
   admin: EngineAdmin,
   { table, change, flags, log }: BulkRepair,
-): Promise<{ keys: unknown[]; filter: Filter } | undefined> {
-  const words = wordConditions(flags.where!);
-  await demandAmendments(admin, table);
-  const filter = await filterOf(admin, table, words);
+): Promise<{ keys: unknown[]; filter: Filter; batchRows: number } | undefined> {
+  const filter = await filterOf(admin, table, wordConditions(flags.where!));
   const { keys, shown } = await matchingRows(admin, table, filter);
   if (keys.length === 0) {
     log(printable(filter.doubt ?? `No row of ${table} has ${filter.text}.`));
@@ -93,7 +91,10 @@ async function agreedRows(
   log(printable(`Found ${rowsText(keys.length)} of ${table} with ${filter.text}:`));
   for (const { key, row } of shown) log(`  ${shortened(`${toRowJson(key)}  ${toRowJson(row)}`)}`);
   if (keys.length > shown.length) log(`  and ${keys.length - shown.length} more`);
-  const count = change === 'delete' ? keys.length : await checkMerge(admin, table, keys, filter, change);
+  const { count, batchRows } =
+    change === 'delete'
+      ? { count: keys.length, batchRows: BATCH_ROWS }
+      : await checkMerge(admin, table, keys, filter, change);
   const verb = change === 'delete' ? 'delete' : 'change';
   if (flags['dry-run'] === true) {
     log(`Would ${verb} ${rowsText(count)}.`);
@@ -108,15 +109,7 @@ async function agreedRows(
     log(`This will ${verb} ${rowsText(count)}, for good.`);
     if (!(await confirmed())) return void log('Nothing was changed.');
   }
-  return { keys, filter };
-}
-
-/** @throws CoterieError COTERIE_E_USAGE if the node is too old to test a row in the transaction that changes it */
-export async function demandAmendments(admin: EngineAdmin, table: string): Promise<void> {
-  if ((await admin.rowType(table)) === undefined)
-    throw usage(
-      'this node runs Coterie 0.1.10, which cannot repair with --where or --merge. Run the command on an upgraded node',
-    );
+  return { keys, filter, batchRows };
 }
 
 /** Only these rows are changed later, so a repair never touches more rows than the operator has agreed to. */
@@ -137,31 +130,33 @@ async function matchingRows(
   return { keys: [...keys.values()], shown };
 }
 
-/** Tries all rows before the first is written, and returns how many would change. */
+/** Tries all rows before the first is written, and returns how many would change, and how many fit into one transaction. */
 async function checkMerge(
   admin: EngineAdmin,
   table: string,
   keys: readonly unknown[],
   { conditions }: Filter,
   fields: object,
-): Promise<number> {
+): Promise<{ count: number; batchRows: number }> {
   const seen = new SeenValues();
   let count = 0;
-  await inBatches(keys, async (batch) => {
+  const batchRows = await inBatches(keys, BATCH_ROWS, async (batch) => {
     const { replaced, uniqueValues } = await admin.tryAmend(table, batch, conditions, fields);
     count += replaced;
     for (const [names, values] of uniqueValues.flat())
       if (seen.add(`${names}\n${values}`, 1) !== undefined)
         throw usage(`several rows would have the same ${names}, which must be unique`);
   });
-  return count;
+  return { count, batchRows };
 }
 
+/** Halves a batch that is too large or takes too long, and returns the last size. */
 async function inBatches(
   keys: readonly unknown[],
+  size: number,
   work: (batch: readonly unknown[]) => Promise<void>,
-): Promise<void> {
-  for (let at = 0, size = BATCH_ROWS; at < keys.length;)
+): Promise<number> {
+  for (let at = 0; at < keys.length;)
     try {
       await work(keys.slice(at, at + size));
       at += size;
@@ -169,6 +164,7 @@ async function inBatches(
       if (size === 1 || !isTooLarge(error)) throw error;
       size >>= 1;
     }
+  return size;
 }
 
 function shortened(text: string): string {

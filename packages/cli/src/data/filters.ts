@@ -1,6 +1,6 @@
 /* Reads the conditions of `--where`, and notices those that are probably written in another language, such as SQL. */
 import { Flags } from '@coterie/cli-kit';
-import type { Condition, EngineAdmin } from '@coterie/sdk/define';
+import type { Condition, EngineAdmin, ValueType } from '@coterie/sdk/define';
 import { textOf, usage } from '../engines/defined-engine.js';
 import { soughtValue } from './words.js';
 
@@ -71,8 +71,13 @@ export async function filterOf(
     const isDoubtful = typeof value === 'string' && (EXPRESSION.test(value) || PATTERN.test(value));
     if (value === word && !isDoubtful)
       value = (await bigintIn(exists, field, word)) ?? (await dateIn(exists, field, word)) ?? value;
-    // A misspelt field is missing from every row.
-    if (value === null && !(await exists(field, '!=', null)) && (await exists(field, '=', null)))
+    // A misspelt field is missing from every row, but so is one that the schema has just gained.
+    if (
+      value === null &&
+      !isDeclared(await admin.rowType(table), field) &&
+      !(await exists(field, '!=', null)) &&
+      (await exists(field, '=', null))
+    )
       throw usage(`no row of ${table} has a value in ${field}`);
     if (operator === '=' && !(await exists(field, '=', value))) {
       if (value !== word && (await exists(field, '=', word))) value = word;
@@ -97,6 +102,12 @@ export async function filterOf(
     text,
     doubt: advice && `No row matches the filter, which was read as ${text}. ${advice}.`,
   };
+}
+
+/** A name with dots is a path, unless the schema has a field of that name. */
+function isDeclared(rowType: ValueType, field: string): boolean {
+  const step = (type: ValueType | undefined, name: string): ValueType | undefined => type?.fields?.get(name);
+  return (step(rowType, field) ?? field.split('.').reduce(step, rowType)) !== undefined;
 }
 
 type Exists = (...condition: Condition) => Promise<boolean>;

@@ -12,6 +12,7 @@ import { mergingLoad } from './amendments.js';
 import { MAX_REASON_CHARS, search, searchUnfit } from './search.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { readRow } from '../../handlers/fitting.js';
+import { SLICE_MS } from '../../handlers/query-job.js';
 import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import { Transaction } from '../../handlers/transaction.js';
@@ -169,10 +170,13 @@ export class Inspections {
           refusing(() => encodeKey(inspection.key)),
         ),
       ];
+    // The time limit runs in real time, also in a simulation.
+    const until = performance.now() + SLICE_MS;
+    const hasTime = (): boolean => performance.now() < until;
     const { keys, ...rest } =
       inspection.kind === 'find'
-        ? search(transaction, table, inspection)
-        : searchUnfit(transaction, table, inspection);
+        ? search(transaction, table, inspection, hasTime)
+        : searchUnfit(transaction, table, inspection, hasTime);
     return [{ shape: schema.shape, ...rest }, keys.map((key) => lineOf(table, key)).join('\n')];
   }
 

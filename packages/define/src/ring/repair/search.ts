@@ -27,16 +27,18 @@ type KeyPage = ReturnType<typeof indexKeys>;
 /**
  * Returns the encoded keys of the next matching rows. The ring waits meanwhile, so a call covers only a slice of the
  * table, in which no row may match.
+ * @param hasTime once it returns false, the slice ends. A migration or a rule of the schema may be slow on each row.
  * @throws InvalidCallError
  */
 export function search(
   transaction: Transaction,
   table: OpenTable,
   { where, ...page }: Pick<Inspection & { kind: 'find' }, 'where' | 'after' | 'limit'>,
+  hasTime = () => true,
 ): KeyPage {
   const { schema } = table;
   const matches = matcherOf(schema, where);
-  return slice(transaction, table, planOf(schema.indexes, conditionsOf(where)), page, (_, stored) =>
+  return slice(transaction, table, planOf(schema.indexes, conditionsOf(where)), page, hasTime, (_, stored) =>
     matches(stored),
   );
 }
@@ -55,9 +57,10 @@ export function searchUnfit(
   transaction: Transaction,
   table: OpenTable,
   page: Page,
+  hasTime = () => true,
 ): KeyPage & { reasons: string[] } {
   const reasons: string[] = [];
-  const found = slice(transaction, table, undefined, page, (key, stored) => {
+  const found = slice(transaction, table, undefined, page, hasTime, (key, stored) => {
     const fault = faultOf(table.schema, key, stored);
     return fault !== undefined && reasons.push(fault.slice(0, MAX_REASON_CHARS)) > 0;
   });
@@ -69,6 +72,7 @@ function slice(
   table: OpenTable,
   plan: ReturnType<typeof planOf>,
   { after = '', limit = SLICE_ROWS }: Page,
+  hasTime: () => boolean,
   matches: (key: string, stored: string) => boolean,
 ): KeyPage {
   if (!Number.isInteger(limit) || limit < 1)
@@ -89,7 +93,7 @@ function slice(
     for (const [at, key] of keys.entries()) {
       const stored = table.stored(key)!;
       bytes += Buffer.byteLength(key + stored);
-      if (found.length === limit || (rows++ > 0 && bytes > SLICE_BYTES))
+      if (found.length === limit || (rows++ > 0 && (bytes > SLICE_BYTES || !hasTime())))
         return { keys: found, next: at === 0 ? after : step(at).next };
       if (matches(key, stored)) found.push(key);
     }
