@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { EngineAdmin, type EngineClient } from '@coterie/sdk/define';
-import { ROOT } from '@coterie/test-support';
+import { ROOT, describeWith, program } from '@coterie/test-support';
 import { Deployment, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
-import { releasedProject } from '@coterie/test-support/projects/released';
 
 const ACCOUNTS = 2000;
 const TOTAL =
@@ -42,7 +41,6 @@ const CHANGED = sourceOf(
   "loans: table({ type: 'object', properties: { owner: { type: 'string' } } })",
 );
 
-/** Runs this checkout's command, whichever release the node has. */
 function sql(
   deployment: Deployment,
   ...args: string[]
@@ -77,7 +75,7 @@ async function underTransfers(client: EngineClient, work: () => Promise<void>): 
   await Promise.all([transfers(), work().finally(() => ended.abort())]);
 }
 
-describe('coterie sql', function () {
+describeWith([program('sqlite3')], 'coterie sql', function () {
   this.timeout(5 * PATIENCE_MS);
 
   it('joins two tables at one revision under transfers, also from a backup', () =>
@@ -121,6 +119,19 @@ describe('coterie sql', function () {
         { _key2: 1, at: '1970-01-01T00:00:00.000Z', big: '18446744073709551617', bytes: '01', tags: '["x"]' },
       ]);
 
+      const late = "SELECT count(*) / 1 AS n FROM savings WHERE at = '1970-01-01 01:00+01:00'";
+      const divided = await sql(deployment, late, '--json');
+      assert.deepEqual(JSON.parse(divided.out), [{ n: 1 }]);
+      assert.match(divided.err, /divides whole numbers/);
+      const unlike = await sql(deployment, "SELECT 1 FROM savings WHERE cents < '2020-01-01'");
+      assert.match(`${String(unlike.code)} ${unlike.err}`, /^[12] .*cannot compare savings.cents/);
+      await sql(deployment, '--output', 'dates.db');
+      const sorted = "SELECT at FROM savings WHERE at < '1971' ORDER BY at; PRAGMA integrity_check";
+      assert.equal(
+        execFileSync('sqlite3', [join(deployment.folder, 'dates.db'), sorted], { encoding: 'utf8' }),
+        '1970-01-01T00:00:00.000Z\nok\n',
+      );
+
       await deployment.kill(2);
       assert.match((await sql(deployment, TOTAL, '--stale', '--json')).err, /may lack the latest writes/);
       await deployment.kill(1);
@@ -141,7 +152,10 @@ describe('coterie sql', function () {
       assert.deepEqual(await rowsOf(deployment, question), [
         { currency: 'EUR', sum: 100 * ACCOUNTS, loans: 0 },
       ]);
-      assert.doesNotMatch((await sql(deployment, question)).err, /stored/);
+      assert.doesNotMatch((await sql(deployment, question)).err, /stored|schema/);
+
+      const leftOver = await sql(deployment, 'SELECT count(note) FROM checking');
+      assert.match(leftOver.err, /The schema of checking has no field "note"/);
 
       await using old = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(2) });
       await old.set('checking', 5, { cents: -1 });
@@ -149,24 +163,4 @@ describe('coterie sql', function () {
       assert.equal(out, '_key\n5\n');
       assert.match(err, /cannot migrate 1 row of checking/);
     }));
-
-  it('asks a node of the previous release, and joins only tables of one revision', async () =>
-    Deployment.of(
-      'member',
-      sourceOf(),
-      { size: 1, checkout: await releasedProject() },
-      async (deployment) => {
-        const client = await opened(deployment);
-        const { out, err } = await sql(deployment, TOTAL);
-        assert.match(out, /\n200000 +0\n$/);
-        assert.match(err, /runs Coterie 0\.1\.10, so rows appear as they are stored/);
-        await underTransfers(client, async () => {
-          assert.deepEqual(await rowsOf(deployment, 'SELECT count(*) AS n FROM savings'), [{ n: ACCOUNTS }]);
-        });
-        await using admin = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(1) });
-        const [checking, savings] = await admin.snapshots();
-        for await (const _ of checking!.batches) await client.call('transfer', 0, 0);
-        await assert.rejects(savings!.batches[Symbol.asyncIterator]().next(), /at one revision.*--backup/);
-      },
-    ));
 });

@@ -9,7 +9,7 @@ describe('The answer to a statement', () => {
     const sqlite = await Sqlite.open();
     const copy = await copyTables(sqlite, [], undefined);
     sqlite.exec('CREATE TABLE t (n)');
-    ask = (sql) => answerOf(sqlite, copy, sql);
+    ask = (sql) => answerOf(sqlite, copy, sql, assert.fail);
   });
 
   it('needs a statement that both only reads and has a result', () => {

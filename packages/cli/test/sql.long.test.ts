@@ -22,7 +22,7 @@ function snapshotOf(name: string, rows: Rows, declared?: TableSnapshot['declared
 async function copyOf(snapshots: readonly TableSnapshot[], statement?: string): Promise<Copy> {
   const sqlite = await Sqlite.open();
   const copy = await copyTables(sqlite, snapshots, statement);
-  return { ...copy, ask: (sql) => answerOf(sqlite, copy, sql) };
+  return { ...copy, ask: (sql) => answerOf(sqlite, copy, sql, () => undefined) };
 }
 
 const tableOf = (...rows: unknown[]): Promise<Copy> => copyOf([snapshotOf('t', [...rows.entries()])]);

@@ -30,6 +30,13 @@ export function answerJson({ columns, rows }: Answer): object[] {
   return rows.map((row) => Object.fromEntries(row.map((value, at) => [columns[at]!, plain(value)])));
 }
 
+export function tablesJson(tables: readonly CopiedTable[]): object[] {
+  return tables.map((table) => ({
+    ...table,
+    columns: table.columns.map(({ name, type, field }) => ({ name, type, field })),
+  }));
+}
+
 export function tablesText(tables: readonly CopiedTable[]): string {
   const blocks = tables.map(({ name, rows, columns }) => {
     const width = Math.min(MAX_PADDING, Math.max(...columns.map((column) => column.name.length)));

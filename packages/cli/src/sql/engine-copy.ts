@@ -1,4 +1,4 @@
-import type { TableSnapshot } from '@coterie/sdk/define';
+import type { TableSnapshot, ValueType } from '@coterie/sdk/define';
 import { writeNewFile } from '../data/new-file.js';
 import { Progress, rowsText } from '../data/progress.js';
 import { distinctNames, folded } from './names.js';
@@ -8,6 +8,11 @@ import { MAX_FIELDS, TableCopy, type Column } from './table-copy.js';
 const PAGES_PER_WRITE = 128;
 /** With these, a statement can see tables that it does not name. */
 const INTROSPECTION = /sqlite_|pragma|dbstat/;
+
+export interface Snapshot extends TableSnapshot {
+  /** What the table's schema wants. Absent for a backup. */
+  readonly rowType?: ValueType | undefined;
+}
 
 export interface CopiedTable {
   readonly name: string;
@@ -26,7 +31,7 @@ export interface EngineCopy {
 /** @param statement if given, only the tables whose names it contains are copied */
 export async function copyTables(
   sqlite: Sqlite,
-  snapshots: readonly TableSnapshot[],
+  snapshots: readonly Snapshot[],
   statement?: string,
 ): Promise<EngineCopy> {
   // SQLite reserves this prefix.
@@ -43,7 +48,7 @@ export async function copyTables(
   using progress = new Progress();
   let done = 0;
   sqlite.exec('PRAGMA journal_mode = OFF');
-  for (const { name, sqlName, declared, batches } of needed) {
+  for (const { name, sqlName, declared, rowType, batches } of needed) {
     sqlite.exec('BEGIN');
     const copy = new TableCopy(sqlite, sqlName, declared);
     const before = done;
@@ -53,7 +58,11 @@ export async function copyTables(
       if (declared) unmigrated += batch.filter(({ shape }) => shape !== declared.shape).length;
       progress.show((done += batch.length), done / total);
     }
-    const columns = copy.finish();
+    const columns = copy.finish((field) =>
+      isLeftOver(field, rowType) && !declared?.fields.includes(field)
+        ? `The schema of ${name} has no field ${JSON.stringify(field)}. Only some rows may still have it, with outdated values.`
+        : undefined,
+    );
     sqlite.exec('COMMIT');
     tables.push({ name: sqlName, rows: done - before, columns });
     if (sqlName !== name) warnings.push(`The table ${name} is named ${sqlName} in SQL.`);
@@ -68,6 +77,11 @@ export async function copyTables(
       );
   }
   return { names, tables, warnings };
+}
+
+/** A schema that names no fields, or that takes any others too, has no former ones. */
+function isLeftOver(field: string, { fields, items }: ValueType = {}): boolean {
+  return fields !== undefined && fields.size > 0 && items === undefined && !fields.has(field);
 }
 
 export async function writeDatabase(sqlite: Sqlite, path: string): Promise<void> {

@@ -10,6 +10,10 @@ export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
+export function quotedText(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}
+
 /**
  * Returns names that SQLite can tell apart. Of those that it would confuse, each gets a number, so that a statement with
  * the ambiguous name fails. The numbers follow the order of the names' characters, and so do not depend on that of rows.

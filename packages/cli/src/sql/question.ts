@@ -1,7 +1,11 @@
 import { usage } from '../engines/defined-engine.js';
 import type { EngineCopy } from './engine-copy.js';
+import { INSTANTS, collateInstants } from './instants.js';
 import { distinctNames } from './names.js';
+import { checkProgram } from './program-check.js';
+import { programOf, textName, type Program } from './program.js';
 import type { Sqlite, SqlValue, Statement } from './sqlite.js';
+import { declareColumns } from './table-copy.js';
 
 /** The result is held in memory, and a recursive statement may have no end. */
 const MAX_RESULT_BYTES = 256 * 1024 * 1024;
@@ -15,14 +19,28 @@ export interface Answer {
   readonly rows: readonly (readonly SqlValue[])[];
 }
 
-/** @throws CoterieError COTERIE_E_USAGE unless the text is one valid statement that only reads */
-export function answerOf(sqlite: Sqlite, copy: EngineCopy, sql: string): Answer {
+/**
+ * @param warn called before the statement runs, for each reason to doubt its result
+ * @throws CoterieError COTERIE_E_USAGE unless the text is one valid statement that only reads, and compares like types
+ */
+export function answerOf(
+  sqlite: Sqlite,
+  copy: EngineCopy,
+  sql: string,
+  warn: (text: string) => void,
+): Answer {
+  let noTime: string | undefined;
+  collateInstants(sqlite, (text) => (noTime ??= text));
+  // The copy itself has no collation, because other programs could not sort or compare such a column in its file.
+  for (const table of copy.tables) declareColumns(sqlite, table.name, table.columns, INSTANTS);
   const statement = prepared(sqlite, copy, sql);
   const { columns, isReadOnly, parameters } = sqlite.describe(statement);
   // SQLite also counts BEGIN, ATTACH and the setting of a PRAGMA as reads.
   if (!isReadOnly || columns.length === 0) throw usage(ONLY_READS);
   if (parameters > 0)
     throw usage('the statement has a parameter, such as ? or $name: write its value instead');
+  const program = programOf(sqlite, copy.tables, sql);
+  for (const warning of checkProgram(program, sql)) warn(warning);
   const rows: SqlValue[][] = [];
   let bytes = 0;
   for (const row of sqlite.rows(statement)) {
@@ -33,9 +51,22 @@ export function answerOf(sqlite: Sqlite, copy: EngineCopy, sql: string): Answer 
       throw usage('the result is larger than 256 MiB: add a LIMIT, or write the database with --output');
     rows.push(row);
   }
+  if (noTime !== undefined && comparesDatesWithText(program))
+    throw usage(
+      `cannot compare a column of dates with ${textName(noTime)}. Write a time as '2030-01-31' or '2030-01-31T12:00Z'`,
+    );
   // A join often has two columns of one name, of which a JSON object would keep only one.
   const isAmbiguous = new Set(columns).size < columns.length;
   return { columns: isAmbiguous ? distinctNames(columns) : columns, rows };
+}
+
+/** Otherwise a text that is no time has only been sorted among dates, as the label of a total in a UNION is. */
+function comparesDatesWithText({ comparisons }: Program): boolean {
+  return comparisons.some(
+    ({ left, right, hasInstants }) =>
+      hasInstants &&
+      [...left, ...right].some(({ form }) => /^(digits|numeral|words|json|text|any)$/.test(form)),
+  );
 }
 
 function prepared(sqlite: Sqlite, copy: EngineCopy, sql: string): Statement {

@@ -8,6 +8,9 @@ import { usage } from '../engines/defined-engine.js';
 /** A safe integer is an INTEGER, as is a bigint, which must fit in 64 bits. Any other number is a REAL. */
 export type SqlValue = null | number | bigint | string | Uint8Array;
 
+/** Orders two texts in SQLite's memory, like the function that `sort` takes. */
+export type Collation = (heap: Buffer, a: number, aSize: number, b: number, bSize: number) => number;
+
 /** A pointer to a prepared statement. */
 export type Statement = number;
 
@@ -16,7 +19,9 @@ type CName =
   | `bind_${'null' | 'int64' | 'double' | 'text' | 'blob' | 'parameter_count'}`
   | `column_${'count' | 'type' | 'int64' | 'double' | 'blob' | 'bytes' | 'name'}`
   | 'prepare_v3'
+  | 'create_collation'
   | 'stmt_readonly'
+  | 'stmt_isexplain'
   | 'step'
   | 'reset'
   | 'finalize';
@@ -25,6 +30,7 @@ const Code = { noMemory: 7, row: 100, done: 101 } as const;
 const Type = { integer: 1, real: 2, text: 3, blob: 4 } as const;
 /** Makes SQLite copy a bound value. */
 const TRANSIENT = -1;
+const UTF8 = 1;
 const LONE_SURROGATE = /(\p{Surrogate})/u;
 
 /** A database in memory. Its methods throw COTERIE_E_USAGE with SQLite's message. */
@@ -75,6 +81,33 @@ export class Sqlite implements Disposable {
     const statement = this.prepare(sql).statement!;
     this.run(statement, values);
     this.finalize(statement);
+  }
+
+  /** Runs a statement once, and returns its rows. */
+  all(sql: string, ...values: SqlValue[]): SqlValue[][] {
+    const statement = this.prepare(sql).statement!;
+    values.forEach((value, at) => this.check(this.bind(statement, at + 1, value)));
+    return [...this.rows(statement)];
+  }
+
+  /** Returns the instructions of the first statement, or none if that is an EXPLAIN, which runs nothing. */
+  explain(sql: string): SqlValue[][] {
+    const statement = this.prepare(sql).statement!;
+    const isExplain = this.c.sqlite3_stmt_isexplain(statement) !== 0;
+    this.finalize(statement);
+    return isExplain ? [] : this.all('SELECT addr, opcode, p1, p2, p3, p4, p5 FROM bytecode(?)', sql);
+  }
+
+  /** Defines or replaces a collation. */
+  collate(name: string, compare: Collation): void {
+    const callback = this.api.wasm.installFunction(
+      (_: number, aSize: number, a: number, bSize: number, b: number) =>
+        compare(this.heap, a, aSize, b, bSize),
+      'i(pipip)',
+    );
+    const address = this.reserve(Buffer.byteLength(name) + 1);
+    this.heap.write(`${name}\0`, address);
+    this.check(this.c.sqlite3_create_collation(this.db.pointer!, address, UTF8, 0, callback));
   }
 
   /** Runs a statement that can be run again. A gap in the values is NULL. */

@@ -1,4 +1,5 @@
 import type { TableRow, TableSnapshot } from '@coterie/sdk/define';
+import { formOf, type Form } from './forms.js';
 import { distinctNames, quoted } from './names.js';
 import { isInteger, type Sqlite, type SqlValue, type Statement } from './sqlite.js';
 import { jsonOf, sqlValueOf } from './values.js';
@@ -27,6 +28,11 @@ export interface Column {
   readonly type: string;
   /** The name of the field, if the column has another. */
   readonly field?: string;
+  readonly forms: readonly Form[];
+  /** Whether a date has a year before 0 or after 9999, whose text begins with a sign. */
+  readonly hasDistantDates: boolean;
+  /** What to tell a user who reads the column. */
+  readonly warning?: string;
 }
 
 /**
@@ -38,6 +44,8 @@ export class TableCopy {
   /** A number stands for one of the {@link OWN_COLUMNS}, and a string for a field. */
   private readonly positions = new Map<string | number, number>();
   private readonly kinds: number[] = [];
+  private readonly forms: Set<Form>[] = [];
+  private readonly withDistantDates = new Set<number>();
   private fields = 0;
   private created = 0;
   private insert: Statement | undefined;
@@ -60,7 +68,8 @@ export class TableCopy {
     }
   }
 
-  finish(): Column[] {
+  /** @param warningFor returns the warning about a field, if there is one */
+  finish(warningFor: (field: string) => string | undefined): Column[] {
     const { sqlite, positions, name } = this;
     if (positions.size === 0) this.positionOf(0);
     for (const field of this.declared?.fields ?? []) if (this.fields < MAX_FIELDS) this.positionOf(field);
@@ -70,19 +79,13 @@ export class TableCopy {
     const names = distinctNames(fields, OWN_COLUMNS).values();
     const columns = Array.from(positions, ([source, at]): Column => {
       const type = TYPES[this.kinds[at]!] ?? '';
-      if (typeof source === 'number') return { name: OWN_COLUMNS[source]!, type };
-      const column = { name: names.next().value!, type };
+      const contents = { type, forms: [...this.forms[at]!], hasDistantDates: this.withDistantDates.has(at) };
+      if (typeof source === 'number') return { name: OWN_COLUMNS[source]!, ...contents };
+      const warning = warningFor(source);
+      const column = { name: names.next().value!, ...contents, ...(warning && { warning }) };
       return column.name === source ? column : { ...column, field: source };
     });
-    // This is SQLite's procedure for a change of a table that leaves its stored rows valid.
-    const list = columns.map((column) => `${quoted(column.name)} ${column.type}`.trim()).join(', ');
-    sqlite.exec('PRAGMA writable_schema = ON');
-    sqlite.exec(
-      'UPDATE sqlite_schema SET sql = ? WHERE name = ?',
-      `CREATE TABLE ${quoted(name)} (${list})`,
-      name,
-    );
-    sqlite.exec('PRAGMA writable_schema = RESET');
+    declareColumns(sqlite, name, columns);
     return columns;
   }
 
@@ -104,13 +107,17 @@ export class TableCopy {
 
   private put(values: SqlValue[], source: string | number, given: unknown): void {
     const at = this.positionOf(source);
-    this.kinds[at]! |= kindOf((values[at] = sqlValueOf(given)));
+    const value = (values[at] = sqlValueOf(given));
+    this.kinds[at]! |= kindOf(value);
+    if (value !== null) this.forms[at]!.add(formOf(given, value));
+    if (given instanceof Date && (value as string) < '0') this.withDistantDates.add(at);
   }
 
   private positionOf(source: string | number): number {
     let at = this.positions.get(source);
     if (at === undefined) {
       this.positions.set(source, (at = this.kinds.push(0) - 1));
+      this.forms.push(new Set());
       if (typeof source === 'string') this.fields++;
     }
     return at;
@@ -129,6 +136,27 @@ export class TableCopy {
     this.created = kinds.length;
     this.insert = sqlite.prepare(`INSERT INTO ${table} VALUES (${kinds.map(() => '?').join()})`).statement;
   }
+}
+
+/** Gives the columns of a table their names and types, and those of dates a collation if one is given. */
+export function declareColumns(
+  sqlite: Sqlite,
+  table: string,
+  columns: readonly Column[],
+  collation?: string,
+): void {
+  const list = columns.map(({ name, type, forms }) => {
+    const hasDates = forms.includes('date') && forms.every((form) => form === 'date' || form === 'invalid');
+    return `${quoted(name)} ${type}${hasDates && collation ? ` COLLATE ${collation}` : ''}`.trim();
+  });
+  // This is SQLite's procedure for a change of a table that leaves its stored rows valid.
+  sqlite.exec('PRAGMA writable_schema = ON');
+  sqlite.exec(
+    'UPDATE sqlite_schema SET sql = ? WHERE name = ?',
+    `CREATE TABLE ${quoted(table)} (${list.join(', ')})`,
+    table,
+  );
+  sqlite.exec('PRAGMA writable_schema = RESET');
 }
 
 function hasFields(row: unknown): row is Record<string, unknown> {

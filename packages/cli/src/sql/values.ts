@@ -1,3 +1,4 @@
+import { INVALID_DATE } from './instants.js';
 import { isInteger, type SqlValue } from './sqlite.js';
 
 /** The value of a column for a key part or a field. What SQLite has no type for becomes text. */
@@ -8,7 +9,7 @@ export function sqlValueOf(value: unknown): SqlValue {
   if (typeof value === 'boolean') return Number(value);
   if (typeof value === 'bigint') return BigInt.asIntN(64, value) === value ? value : `${value}`;
   if (value === null || value === undefined) return null;
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'Invalid Date' : value.toISOString();
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? INVALID_DATE : value.toISOString();
   return value instanceof Uint8Array ? value : jsonOf(value);
 }
 

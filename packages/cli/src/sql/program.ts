@@ -1,0 +1,408 @@
+/*
+ * Follows the values of a statement through the program that EXPLAIN shows (https://sqlite.org/opcode.html), to learn
+ * what it compares and calculates. Instructions differ between versions of SQLite, which is why its version is pinned.
+ */
+import { startOf } from '../graphemes.js';
+import type { CopiedTable } from './engine-copy.js';
+import { formOf, formOfText, nameOf, type Form } from './forms.js';
+import { INSTANTS, INVALID_DATE } from './instants.js';
+import { quoted, quotedText } from './names.js';
+import type { Sqlite, SqlValue } from './sqlite.js';
+import type { Column } from './table-copy.js';
+
+/** One possible origin of a value. */
+export interface Source {
+  readonly form: Form;
+  /** Describes the origin in a message. */
+  readonly name: string;
+  readonly column?: Column;
+  /** The name of the column's table, unless the value is only a part of the column's. */
+  readonly table?: string;
+  /** Present if the statement contains the value. */
+  readonly constant?: string;
+}
+
+/** Empty if the value is always NULL. */
+export type Value = readonly Source[];
+
+export interface Comparison {
+  readonly left: Value;
+  readonly right: Value;
+  /** Each operator also stands for its negation. */
+  readonly operator: '=' | '<' | '>';
+  /** The type to which SQLite first converts both sides, if it can. */
+  readonly affinity: 'number' | 'text' | undefined;
+  readonly hasInstants: boolean;
+}
+
+export interface Program {
+  readonly columns: Set<Column>;
+  readonly comparisons: Comparison[];
+  /** `name` is that of a function in lower case, of an instruction such as `Divide`, or `Sort` for the keys of a sort. */
+  readonly operations: { readonly name: string; readonly operands: readonly Value[] }[];
+}
+
+type Instruction = readonly [
+  at: number,
+  name: string,
+  p1: number,
+  p2: number,
+  p3: number,
+  p4: SqlValue,
+  p5: number,
+];
+
+interface Register {
+  readonly value: Value;
+  /** The fields, if the register holds a record. */
+  readonly record?: readonly Value[] | undefined;
+  readonly affinity?: string | undefined;
+}
+type Registers = Map<number, Register>;
+
+interface Cursor {
+  fields: readonly Value[];
+  /** The collation of each field of the key. */
+  readonly key: readonly string[];
+  readonly table?: CopiedTable | undefined;
+  /** Present if the cursor reads the record in a register. */
+  readonly register?: number;
+}
+
+const MAX_SHOWN_CHARS = 60;
+const AFFINITY_MASK = 0x47;
+const OPERATORS: Readonly<Record<string, Comparison['operator']>> = {
+  Eq: '=',
+  Ne: '=',
+  Lt: '<',
+  Ge: '<',
+  Gt: '>',
+  Le: '>',
+};
+/** The jumps with which CASE, `coalesce` and the like choose between values. */
+const BRANCH = /^(Goto|NotNull|IsNull|If|IfNot|Eq|Ne|Lt|Ge|Gt|Le)$/;
+export const ARITHMETIC = /^(Add|Subtract|Multiply|Divide|Remainder)$/;
+const INTEGER_IN_P2 = /^(Rowid|IdxRowid|NewRowid|Count|Sequence|Not|BitNot|IsTrue|ZeroOrNull|OffsetLimit)$/;
+const INTEGER_IN_P3 = /^(And|Or|BitAnd|BitOr|ShiftLeft|ShiftRight|Offset)$/;
+
+const RESULTS: readonly (readonly [functions: RegExp, form: Form])[] = [
+  [
+    /^(count|(octet_|json_array_)?length|instr|unicode|sign|random|like|glob|row_number|(dense_)?rank|ntile)$/,
+    'integer',
+  ],
+  [
+    /^(avg|total|round|julianday|percent_rank|cume_dist|sqrt|pow(er)?|exp|ln|log\d*|mod|pi|a?(sin|cos|tan)[h2]?|degrees|radians)$/,
+    'real',
+  ],
+  [
+    /^(lower|upper|[lr]?trim|replace|printf|format|concat(_ws)?|group_concat|string_agg|hex|quote|char|typeof|->)$/,
+    'text',
+  ],
+  [/^(time|current_time|timediff)$/, 'words'],
+  [/^(date|current_date)$/, 'time 0000-00-00'],
+  [/^(unhex|zeroblob|randomblob)$/, 'bytes'],
+];
+
+const computed = (form: Form, name = form === 'any' ? 'a value' : `computed ${nameOf(form)}`): Value => [
+  { form, name },
+];
+const union = (a: Value = [], b: Value = []): Value => (a === b ? a : [...new Set([...a, ...b])]);
+
+/** Text becomes a number in arithmetic, and may then be an integer. */
+export function mayBeWhole(value: Value): boolean {
+  return value.some(({ form }) => form !== 'real');
+}
+
+/** @param sql one valid statement */
+export function programOf(sqlite: Sqlite, tables: readonly CopiedTable[], sql: string): Program {
+  const instructions = sqlite.explain(sql) as unknown as Instruction[];
+  const roots = sqlite.all('SELECT rootpage, name FROM sqlite_schema');
+  const tracer = new Tracer(
+    sqlite,
+    new Map(roots.map(([page, name]) => [page, tables.find((table) => table.name === name)])),
+    /subsec/i.test(sql),
+  );
+  // The first instruction jumps to the end, where the program loads its constants.
+  const start = instructions[0]?.[3] ?? 0;
+  const ordered = [...instructions.slice(start), ...instructions.slice(1, start)];
+  // A recursive query reads a temporary table before the instruction that fills it.
+  tracer.trace(ordered);
+  return tracer.trace(ordered);
+}
+
+class Tracer {
+  private readonly cursors = new Map<number, Cursor>();
+  private readonly nestedValues = new Map<string, Value>();
+  private program!: Program;
+  private registers: Registers = new Map();
+
+  /** @param hasFractions whether `datetime` and `unixepoch` may return fractions of a second */
+  constructor(
+    private readonly sqlite: Sqlite,
+    private readonly tablesByRoot: ReadonlyMap<unknown, CopiedTable | undefined>,
+    private readonly hasFractions: boolean,
+  ) {}
+
+  /** Visits each instruction once. Where paths join, a register has the sources of them all. */
+  trace(instructions: readonly Instruction[]): Program {
+    this.program = { columns: new Set(), comparisons: [], operations: [] };
+    this.registers = new Map();
+    const arriving = new Map<number, Registers>();
+    const coroutineEnds = new Map<number, number>();
+    for (const instruction of instructions) {
+      const [at, name, p1, p2] = instruction;
+      merge(this.registers, arriving.get(at));
+      arriving.delete(at);
+      this.follow(instruction);
+      if (name === 'InitCoroutine' && p2 > 0) coroutineEnds.set(p1, p2);
+      const target = name === 'Yield' ? coroutineEnds.get(p1)! : BRANCH.test(name) ? p2 : 0;
+      if (target > at) arriving.set(target, merge(arriving.get(target) ?? new Map(), this.registers));
+    }
+    return this.program;
+  }
+
+  private follow([, name, p1, p2, p3, p4, p5]: Instruction): void {
+    const { registers, cursors, program } = this;
+    const cursor = cursors.get(p1);
+    const text = `${p4 ?? ''}`;
+    switch (name) {
+      case 'Integer':
+      case 'Int64':
+      case 'Real': {
+        const constant = name === 'Integer' ? `${p1}` : text;
+        return this.set(p2, [
+          { form: name === 'Real' ? 'real' : 'integer', name: `the number ${constant}`, constant },
+        ]);
+      }
+      case 'String8': {
+        const form = text === 'NaN' || text === INVALID_DATE ? 'invalid' : formOfText(text);
+        return this.set(p2, [{ form, name: textName(text), constant: text }]);
+      }
+      case 'Blob':
+        return this.set(p2, [{ form: 'bytes', name: 'a blob', constant: text }]);
+      case 'Null':
+      case 'BeginSubrtn':
+        for (let at = p2; at <= Math.max(p2, p3); at++) this.set(at, []);
+        return;
+      case 'Copy':
+      case 'SCopy':
+      case 'IntCopy':
+      case 'Move':
+        return this.values(p1, name === 'Move' ? p3 : p3 + 1).forEach((value, at) =>
+          this.set(p2 + at, value),
+        );
+      case 'Cast':
+        return this.set(p1, cast(this.get(p1), String.fromCharCode(p2)));
+      case 'Affinity':
+        return this.values(p1, p2).forEach((value, at) =>
+          registers.set(p1 + at, { value, affinity: text[at] }),
+        );
+      case 'Concat':
+        return this.set(p3, computed('text'));
+      case 'Function':
+      case 'PureFunc':
+        return this.set(p3, this.call(text, this.values(p2, 2), false));
+      case 'AggStep':
+        return this.set(p3, this.call(text, this.values(p2, p5), true));
+      case 'AggValue':
+        return this.set(p3, this.get(p1));
+
+      case 'OpenRead': {
+        const table = p3 === 0 ? this.tablesByRoot.get(p2) : undefined;
+        return void (table && cursors.set(p1, { table, key: [], fields: fieldsOf(table) }));
+      }
+      case 'OpenEphemeral':
+      case 'OpenAutoindex':
+      case 'SorterOpen':
+        return void cursors.set(p1, cursor ?? { fields: [], key: text.slice(0, -1).split(',').slice(1) });
+      case 'OpenDup':
+        return void (cursors.has(p2) && cursors.set(p1, cursors.get(p2)!));
+      case 'OpenPseudo':
+        return void cursors.set(p1, { fields: [], key: [], register: p2 });
+      case 'MakeRecord':
+        return void registers.set(p3, { value: [], record: this.values(p1, p2) });
+      case 'RowData':
+      case 'SorterData':
+        return void registers.set(p2, { value: [], record: cursor?.fields });
+      case 'Insert':
+      case 'IdxInsert':
+      case 'SorterInsert':
+        return void (cursor && (cursor.fields = unionOfFields(cursor.fields, registers.get(p2)?.record)));
+      case 'Column': {
+        const column = cursor?.table?.columns[p2];
+        if (column !== undefined) program.columns.add(column);
+        const fields =
+          cursor?.register === undefined ? cursor?.fields : registers.get(cursor.register)?.record;
+        return this.set(p3, fields === undefined ? computed('any') : (fields[p2] ?? []));
+      }
+      case 'VColumn':
+        return this.set(p3, computed('any'));
+      case 'Sort':
+      case 'SorterSort':
+        return void program.operations.push({
+          name: 'Sort',
+          operands: cursor?.fields.slice(0, cursor.key.length) ?? [],
+        });
+
+      // IN and joins look their values up in a temporary index.
+      case 'Found':
+      case 'NotFound':
+      case 'SeekGE':
+      case 'SeekLE':
+        return this.values(p3, Number(p4)).forEach((left, at) =>
+          program.comparisons.push({
+            left,
+            right: cursor?.fields[at] ?? [],
+            operator: '=',
+            affinity: affinityOf(registers.get(p3 + at)?.affinity),
+            hasInstants: cursor?.key[at] === INSTANTS,
+          }),
+        );
+    }
+    if (name in OPERATORS) this.compare(OPERATORS[name]!, p3, p1, text, p5 & AFFINITY_MASK);
+    else if (ARITHMETIC.test(name)) {
+      const operands = [this.get(p2), this.get(p1)];
+      program.operations.push({ name, operands });
+      this.set(p3, numberFrom(operands));
+    } else if (INTEGER_IN_P2.test(name)) this.set(p2, computed('integer'));
+    else if (INTEGER_IN_P3.test(name)) this.set(p3, computed('integer'));
+  }
+
+  private compare(
+    operator: Comparison['operator'],
+    left: number,
+    right: number,
+    collation: string,
+    code: number,
+  ): void {
+    const { registers } = this;
+    // Without an affinity, the instruction belongs to the frame of a window, or to IN, which has applied its own.
+    if (code === 0 && operator !== '=') return;
+    const affinity =
+      code === 0
+        ? (registers.get(left)?.affinity ?? registers.get(right)?.affinity)
+        : String.fromCharCode(code);
+    this.program.comparisons.push({
+      left: this.get(left),
+      right: this.get(right),
+      operator,
+      affinity: affinityOf(affinity),
+      hasInstants: collation.startsWith(INSTANTS),
+    });
+  }
+
+  /** EXPLAIN does not show the number of a scalar function's arguments, so a second counts only where one is required. */
+  private call(signature: string, operands: readonly Value[], isAggregate: boolean): Value {
+    const name = signature.slice(0, signature.lastIndexOf('(')).toLowerCase();
+    const [first = [], second] = operands;
+    const isChoice = name === 'min' || name === 'max';
+    this.program.operations.push({
+      name,
+      operands: (isChoice && !isAggregate) || name === 'strftime' || name === 'timediff' ? operands : [first],
+    });
+    const result = (...forms: Form[]): Value =>
+      forms.flatMap((form) => computed(form, `the result of ${name}(), ${kindOf(form)}`));
+    if (name === '->>' || name === 'json_extract') return this.nested(name, first, second ?? []);
+    if (isChoice) return union(first, second);
+    if (/^(nullif|(first|last|nth)_value)$/.test(name)) return first;
+    if (/^(sum|abs|ceil(ing)?|floor|trunc)$/.test(name))
+      return result(...numberFrom([first]).map(({ form }) => form));
+    if (/^substr(ing)?$/.test(name))
+      return result(first.some(({ form }) => form === 'bytes' || form === 'any') ? 'any' : 'text');
+    if (name === 'unixepoch') return result(this.hasFractions ? 'real' : 'integer');
+    if (name === 'datetime' || name === 'current_timestamp')
+      return result(this.hasFractions ? 'text' : 'time 0000-00-00 00:00:00');
+    if (name === 'strftime' && first.length === 1 && first[0]!.constant !== undefined) {
+      const [sample] = this.sqlite.all("SELECT strftime(?, '2030-11-22 11:22:33')", first[0]!.constant)[0]!;
+      return result(formOfText(`${sample ?? ''}`));
+    }
+    return result(RESULTS.find(([functions]) => functions.test(name))?.[1] ?? 'any');
+  }
+
+  /** Reads a path of a JSON column in all rows, to learn the forms of its values. */
+  private nested(name: string, json: Value, paths: Value): Value {
+    const [{ table, column } = {} as Source] = json;
+    const [{ constant, form: pathForm } = {} as Source] = paths;
+    const isKnown = column && table !== undefined && constant !== undefined && paths.length === 1;
+    if (!isKnown || json.some((each) => each.column !== column || each.form !== 'json'))
+      return computed('any');
+    const path = pathForm === 'integer' ? constant : quotedText(constant);
+    const call = `${quoted(name)}(${quoted(column.name)}, ${path})`;
+    const sql = `SELECT ${call} FROM ${quoted(table)}`;
+    if (!this.nestedValues.has(sql)) {
+      const forms = new Set<Form>();
+      for (const [value = null] of this.sqlite.rows(this.sqlite.prepare(sql).statement!))
+        if (value !== null) forms.add(formOf(value, value));
+      const origin = `${table}.${column.name} ->> ${path}`;
+      this.nestedValues.set(
+        sql,
+        [...forms].map((form) => ({ form, name: `${origin}, which holds ${nameOf(form)}`, column })),
+      );
+    }
+    return this.nestedValues.get(sql)!;
+  }
+
+  private get(register: number): Value {
+    return this.registers.get(register)?.value ?? [];
+  }
+
+  private values(first: number, count: number): Value[] {
+    return Array.from({ length: count }, (_, at) => this.get(first + at));
+  }
+
+  private set(register: number, value: Value): void {
+    this.registers.set(register, { value });
+  }
+}
+
+export function textName(text: string): string {
+  return `the text ${quotedText(text.length > MAX_SHOWN_CHARS ? `${startOf(text, MAX_SHOWN_CHARS)}…` : text)}`;
+}
+
+function kindOf(form: Form): string {
+  return form === 'any'
+    ? 'a value'
+    : form === 'bytes'
+      ? 'a blob'
+      : /^(integer|real)$/.test(form)
+        ? 'a number'
+        : 'a text';
+}
+
+function fieldsOf({ name, columns }: CopiedTable): Value[] {
+  return columns.map((column) =>
+    column.forms.map((form) => ({
+      form: column.type === 'REAL' ? 'real' : form,
+      name: `${name}.${column.name}, which holds ${nameOf(form)}`,
+      column,
+      table: name,
+    })),
+  );
+}
+
+function numberFrom(operands: readonly Value[]): Value {
+  if (operands.some((value) => value.length === 0)) return [];
+  return computed(operands.every(mayBeWhole) ? 'integer' : 'real');
+}
+
+/** SQLite names the affinities by the letters A to E: BLOB, TEXT, NUMERIC, INTEGER and REAL. */
+function affinityOf(letter = ''): Comparison['affinity'] {
+  return letter === 'B' ? 'text' : letter >= 'C' ? 'number' : undefined;
+}
+
+function cast(value: Value, affinity: string): Value {
+  const forms: Record<string, Form> = { A: 'bytes', B: 'text', D: 'integer', E: 'real' };
+  return affinity in forms ? computed(forms[affinity]!) : numberFrom([value]);
+}
+
+function unionOfFields(a: readonly Value[], b: readonly Value[] = []): Value[] {
+  return Array.from({ length: Math.max(a.length, b.length) }, (_, at) => union(a[at], b[at]));
+}
+
+function merge(into: Registers, from: Registers | undefined): Registers {
+  for (const [at, other] of from ?? []) {
+    const own = into.get(at) ?? other;
+    into.set(at, own === other ? own : { ...other, ...own, value: union(own.value, other.value) });
+  }
+  return into;
+}
