@@ -272,6 +272,16 @@ describe('A comparison of unlike types in SQL', () => {
     );
   });
 
+  it('seeks no value that a column of several types may hold in another spelling', async () => {
+    const { find } = await tableOf([
+      { zip: '17', at: DUE },
+      { zip: '017', at: 'never' },
+    ]);
+    for (const condition of ['zip = 17', "at = '2030-01-31T12:00Z'"])
+      assert.throws(() => find(condition), /cannot compare/);
+    assert.deepEqual([find("zip = '17'"), find(`at = '${DUE.toISOString()}'`)], [[0], [0]]);
+  });
+
   it('treats a nested value of several types in the same way', async () => {
     const { find } = await tableOf([{ m: { v: 9 } }, { m: { v: 'a' } }]);
     assert.throws(() => find("m ->> 'v' > 5"), /which holds strings/);

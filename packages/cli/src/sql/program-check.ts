@@ -68,7 +68,9 @@ function checkComparison(comparison: Comparison, isTested: (source: Source) => b
       (has('numeral') && affinity === 'text') ||
       (has('huge') && has('real')) ||
       (has('date') && pair.every(({ form }) => layoutOf(form)));
-    if (!isHopeless && ((operator === '=' && !mayBeEqual) || pair.some(isTested))) return [];
+    // Two columns of several types always have such a pair, and yet their equal values are found.
+    const isSought = pair.some(({ column }) => column === undefined);
+    if (!isHopeless && ((operator === '=' && !(mayBeEqual && isSought)) || pair.some(isTested))) return [];
     if (has('huge')) throw hugeError(has('huge')!);
     const [a, b] = pair[0].column === undefined && pair[1].column !== undefined ? [pair[1], pair[0]] : pair;
     const filter = isHopeless ? '' : '. If a column has several types, select its rows with typeof()';
