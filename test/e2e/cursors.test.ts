@@ -27,9 +27,6 @@ interface Page {
   readonly next: string;
 }
 
-const isPlain = (cursor: string): boolean =>
-  /1980-02-03.*ada@example/s.test(Buffer.from(cursor, 'base64url').toString());
-
 describe('The cursors of pages', function () {
   this.timeout(600_000);
 
@@ -47,18 +44,13 @@ describe('The cursors of pages', function () {
         deployment.start(node, options);
         await deployment.ready(node);
       };
-      /** Returns the cursor that all nodes issue, and checks that they all read it and the others. */
-      const issued = async (form: 'plain' | 'encrypted', ...others: string[]): Promise<string> => {
-        // The form changes with a write that follows the change of the ring, and queries do not wait for that write.
-        for (const node of NODES)
-          await deployment.until(
-            async () => isPlain((await page(node)).next) === (form === 'plain'),
-            `${form} cursors on node ${node}`,
-          );
+      /** Returns the cursor that all nodes issue, and checks that it is encrypted and that they all read it. */
+      const issued = async (): Promise<string> => {
         const { next } = await page(1);
+        assert.doesNotMatch(Buffer.from(next, 'base64url').toString(), /1980-02-03|ada@example/);
         for (const node of NODES) {
           assert.equal((await page(node)).next, next);
-          for (const cursor of [next, ...others]) assert.equal((await page(node, cursor)).name, 'Bo');
+          assert.equal((await page(node, next)).name, 'Bo');
         }
         return next;
       };
@@ -67,21 +59,18 @@ describe('The cursors of pages', function () {
 
       await deployment.client(1).call('put', 'ada@example.org', { name: 'Ada', born: '1980-02-03' });
       await deployment.client(1).call('put', 'bo@example.org', { name: 'Bo', born: '1990-04-05' });
-      const plain = await issued('plain');
-      for (const node of [1, 2]) await replace(node, current);
-      assert.equal(await issued('plain'), plain);
-
-      await replace(3, current);
-      const encrypted = await issued('encrypted', plain);
+      const cursor = await issued();
+      for (const node of NODES) {
+        await replace(node, current);
+        assert.equal(await issued(), cursor);
+      }
       const backup = join(deployment.folder, 'monday.backup');
       coterie('backup', backup, '--run-dir', deployment.runDir(1));
 
+      // The released node executes the next write, and must find no reason to turn encryption off.
       await replace(1, released);
-      assert.equal(await issued('plain'), plain);
-      assert.equal((await page(2, encrypted)).name, 'Bo');
       await deployment.client(1).call('put', 'cy@example.org', { name: 'Cy', born: '2000-06-07' });
-      await replace(1, current);
-      assert.equal(await issued('encrypted', plain), encrypted);
+      assert.equal(await issued(), cursor);
 
       await deployment.kill(...NODES);
       for (const node of NODES) {
@@ -89,8 +78,9 @@ describe('The cursors of pages', function () {
         coterie('restore', backup, deployment.stateDir(node));
         deployment.start(node, current);
       }
-      assert.equal(await issued('encrypted'), encrypted);
-      assert.equal((await page(1, encrypted)).next, null);
+      for (const node of NODES) await deployment.ready(node);
+      assert.equal(await issued(), cursor);
+      assert.equal((await page(1, cursor)).next, null);
     });
   });
 });

@@ -41,7 +41,7 @@ function pagesOf(key: CursorKey | undefined, indexes = ['born', 'nick'], keys = 
 }
 
 describe('An encrypted cursor', () => {
-  it('is issued only once all members can read it, but is accepted whenever the key exists', () => {
+  it('is issued only once encryption has been turned on, but is accepted whenever the key exists', () => {
     const [none, waiting, ready] = [pagesOf(undefined), pagesOf({ secret: SECRET }), pagesOf(ENCRYPTING)];
     for (const page of [none, waiting]) assert.match(textOf(page().next), /ada/);
     const after = ready().next;
@@ -107,12 +107,13 @@ describe('An encrypted cursor', () => {
 });
 
 describe('A plain cursor', () => {
-  it('is accepted from an end user until its period ends, and from a program for ever', () => {
+  it('is accepted until its period ends, from an end user and from a program alike', () => {
     const [after, page] = [pagesOf(undefined)().next, pagesOf(ENCRYPTING)];
-    assert.equal(page({ after, isUser: true, now: 999 }).key, 'bo');
-    assert.throws(() => page({ after, isUser: true, now: 1000 }), EXPIRED);
-    assert.equal(page({ after, now: 1000 }).key, 'bo');
-    assert.equal(page({ after: page().next, isUser: true, now: 1000 }).key, 'bo');
+    for (const isUser of [true, false]) {
+      assert.equal(page({ after, isUser, now: 999 }).key, 'bo');
+      assert.throws(() => page({ after, isUser, now: 1000 }), EXPIRED);
+      assert.equal(page({ after: page().next, isUser, now: 1000 }).key, 'bo');
+    }
   });
 
   it('does not expire while the members issue plain ones, but is refused in the other direction', () => {

@@ -7,10 +7,12 @@ import type { SimulatedCluster } from '@coterie/testkit';
 import { CURSOR_KEY } from '../dist/handlers/cursors.js';
 import { readableKeys } from '../dist/handlers/unsafe-keys.js';
 import { Peers } from '../dist/ring/peers.js';
+import type { Batch } from '../dist/ring/tables/batch.js';
+import { SchemaChanges } from '../dist/ring/tables/schema-changes.js';
 import { encodeKey } from '../dist/storage/keys.js';
 import { RequestId } from '../dist/wire/index.js';
 import { HOUR, restartAll, setClocks } from './clock-engines.js';
-import { deployed, restart } from './defined-engines.js';
+import { deployed } from './defined-engines.js';
 
 // oxlint-disable-next-line typescript/no-explicit-any
 type Any = any;
@@ -44,7 +46,7 @@ function peopleOf(options: EngineTableOptions<Any> = { indexes: ['born', 'nick']
 }
 const people = peopleOf();
 
-/** Makes a cursor for the table as 0.1.10 does, and as anybody can. */
+/** Makes a plain cursor for the table, as anybody can. */
 function plainCursorOf(key: string): string {
   const checksum = createHash('sha256')
     .update(`people false ${encodeKey(key)}`)
@@ -135,12 +137,23 @@ describe('The cursor of a page', () => {
     assert.equal((await client.page(next)).key, 'row 1');
   });
 
-  it('cannot be forged by an end user of a new engine, while a program may pass a plain one', async () => {
+  it('cannot be forged for a new engine, in a call with or without auth', async () => {
     const { c } = await filled({ nodes: 1 });
     const forged = plainCursorOf(KEYS[1]);
-    await assert.rejects(asUser(c).page(forged), EXPIRED);
-    await assert.rejects(asUser(c).pageInCommand(forged), EXPIRED);
-    assert.equal((await c.use(people).page(forged)).key, KEYS[2]);
+    for (const client of [asUser(c), c.use(people)]) {
+      await assert.rejects(client.page(forged), EXPIRED);
+      await assert.rejects(client.pageInCommand(forged), EXPIRED);
+    }
+  });
+
+  it('is announced as readable, without which a node of 0.1.11 would turn encryption off', async () => {
+    const announce = mock.method(Peers.prototype, 'announce');
+    await filled().finally(() => announce.mock.restore());
+    const { codes } = announce.mock.calls.at(-1)!.this as Peers;
+    assert.deepEqual(
+      codes.map(({ readsEncryptedCursors }) => readsEncryptedCursors),
+      [true, true, true],
+    );
   });
 
   it("has a key that is not in the engine's diagnostics", async () => {
@@ -155,49 +168,43 @@ describe('The cursor of a page', () => {
   });
 });
 
-describe('The cursors of a ring with members that cannot read encrypted ones', () => {
-  const earlier = new Set<number>();
+describe('The cursors of stored data that an earlier release has not encrypted', () => {
   const plain = plainCursorOf(KEYS[0]);
-
-  beforeEach(() => {
-    for (const id of [1, 2, 3]) earlier.add(id);
-    // oxlint-disable-next-line typescript/unbound-method
-    const { init } = Peers.prototype;
-    mock.method(Peers.prototype, 'init', function (this: Any, view: Any) {
-      if (earlier.has(this.cluster.nodeId)) delete this.own.readsEncryptedCursors;
-      init.call(this, view);
-    });
-  });
-  afterEach(() => mock.restoreAll());
-
-  async function upgrade(c: SimulatedCluster, ...ids: number[]): Promise<void> {
-    for (const id of ids) await (earlier.delete(id), restart(c, id));
-  }
   const hoursLater = (c: SimulatedCluster, hours: number): Promise<void> =>
     restartAll(c, Array(3).fill(hours * HOUR));
+  afterEach(() => mock.restoreAll());
 
-  it('are plain until the last one has left, and end users may pass plain ones for another day', async () => {
+  /** Stores the key as an earlier release may have left it, and lets the engine react. */
+  async function storeOldKey(c: SimulatedCluster, change: (key: Any) => object | undefined): Promise<void> {
+    // oxlint-disable-next-line typescript/unbound-method
+    const { declare } = SchemaChanges.prototype;
+    const once = mock.method(SchemaChanges.prototype, 'declare', function (this: Any, batch: Batch) {
+      once.mock.restore();
+      declare.call(this, batch);
+      batch.writes.put(CURSOR_KEY, JSON.stringify(change(JSON.parse(batch.writes.get(CURSOR_KEY)!))));
+    });
+    await c.use(people).put('zed@example.org', {});
+    await c.run(1000);
+  }
+
+  it('are encrypted from now on, and all callers may pass plain ones for another day', async () => {
     const { c } = await filled();
-    await upgrade(c, 1, 2);
-    await hoursLater(c, 48);
-    assert.deepEqual([(await asUser(c).page()).next, (await asUser(c).page(plain)).key], [plain, KEYS[1]]);
-    await upgrade(c, 3);
+    await storeOldKey(c, () => undefined);
     const { next } = await asUser(c).page();
     assert.doesNotMatch(textOf(next), /example/);
-    await hoursLater(c, 48 + 23.9);
-    assert.equal((await asUser(c).page(plain)).key, KEYS[1]);
-    await hoursLater(c, 48 + 24.1);
-    await assert.rejects(asUser(c).page(plain), EXPIRED);
-    assert.deepEqual(
-      [(await asUser(c).page(next)).key, (await c.use(people).page(plain)).key],
-      [KEYS[1], KEYS[1]],
-    );
+    await hoursLater(c, 23.9);
+    for (const client of [asUser(c), c.use(people)]) assert.equal((await client.page(plain)).key, KEYS[1]);
+    await hoursLater(c, 24.1);
+    for (const client of [asUser(c), c.use(people)]) {
+      await assert.rejects(client.page(plain), EXPIRED);
+      assert.equal((await client.page(next)).key, KEYS[1]);
+    }
   });
 
   it("keep that day and their key if an operator resets the engine's clock", async () => {
     const { c } = await filled();
     await hoursLater(c, 1000);
-    await upgrade(c, 1, 2, 3);
+    await storeOldKey(c, () => undefined);
     const { next: encrypted } = await asUser(c).page();
     setClocks(c, [0, 0, 0]);
     await c.run(3000);
@@ -211,15 +218,10 @@ describe('The cursors of a ring with members that cannot read encrypted ones', (
     assert.equal((await asUser(c).page(encrypted)).key, KEYS[1]);
   });
 
-  it('are plain again after a rollback, and have the same key after the next upgrade', async () => {
-    earlier.clear();
+  it('keep their secret if that release has turned encryption off', async () => {
     const { c } = await filled();
     const { next } = await asUser(c).page();
-    earlier.add(3);
-    await restart(c, 3);
-    assert.equal((await asUser(c).page()).next, plain);
-    for (const cursor of [plain, next]) assert.equal((await asUser(c).page(cursor)).key, KEYS[1]);
-    await upgrade(c, 3);
+    await storeOldKey(c, ({ secret }) => ({ secret }));
     assert.deepEqual([(await asUser(c).page()).next, (await asUser(c).page(plain)).key], [next, KEYS[1]]);
   });
 });

@@ -27,8 +27,8 @@ export interface CursorKey {
   /** 64 random bytes in hexadecimal: the key for AES, and the key for the MAC. */
   readonly secret: string;
   /**
-   * The time until which end users may pass plain cursors. Absent while a member cannot read encrypted cursors, and
-   * all members therefore issue plain ones.
+   * The time until which calls may pass the plain cursors that the engine has issued before it encrypted them. Stored
+   * data of earlier releases may lack this field, or the whole key. Cursors are then plain until the next write.
    */
   readonly plainUntil?: number | undefined;
 }
@@ -41,7 +41,7 @@ export interface Listing {
   readonly index?: { readonly fields: readonly string[]; readonly place: number } | undefined;
 }
 
-type Reader = Pick<Transaction, 'writes' | 'now' | 'auth'>;
+type Reader = Pick<Transaction, 'writes' | 'now'>;
 
 export function readCursorKey(keyspace: Keyspace): CursorKey | undefined {
   const text = keyspace.get(CURSOR_KEY);
@@ -60,7 +60,7 @@ export function cursorOf({ writes }: Reader, position: string, listing: Listing)
 }
 
 /** @throws InvalidCallError unless the cursor is from this listing */
-export function positionOf({ writes, now, auth }: Reader, cursor: unknown, listing: Listing): string {
+export function positionOf({ writes, now }: Reader, cursor: unknown, listing: Listing): string {
   const key = readCursorKey(writes);
   const bytes = Buffer.from(typeof cursor === 'string' ? cursor : '', 'base64url');
   const decrypted = key && bytes.toString('base64url') === cursor ? decrypt(key, bytes, listing) : undefined;
@@ -68,8 +68,9 @@ export function positionOf({ writes, now, auth }: Reader, cursor: unknown, listi
   const position = bytes.toString('utf8', CHECKSUM_BYTES);
   if (plainCursorOf(position, listing) !== cursor)
     throw new InvalidCallError('the cursor is not from this listing');
-  // Anybody can make a plain cursor, and so find a hidden value by a binary search.
-  if (auth !== undefined && now >= (key?.plainUntil ?? Infinity))
+  // Anybody can make a plain cursor, and so find a hidden value by a binary search. A call without `auth` is no
+  // exception, because a web server passes on the cursors of its users.
+  if (now >= (key?.plainUntil ?? Infinity))
     throw new InvalidCallError('the cursor has expired: begin again with the first page');
   return position;
 }
@@ -102,7 +103,6 @@ function crypt({ secret }: CursorKey, tag: Buffer, bytes: Buffer): Buffer {
   );
 }
 
-/** The only form that 0.1.10 reads. */
 function plainCursorOf(position: string, { name }: Listing): string {
   return Buffer.concat([checksumOf(`${name} ${position}`), Buffer.from(position)]).toString('base64url');
 }
