@@ -77,6 +77,23 @@ export function withEngineSettings(
   return schema;
 }
 
+/**
+ * Returns a setting that is secret in a section which the engine may read, but not in the engine's definition. The node
+ * does not replicate such a setting, and only the definition can keep handlers from reading the default in its place.
+ */
+export function undeclaredSecretOf(
+  { name, schema: defined }: DefinedSettings,
+  plugin: string,
+  schema: SectionSchema,
+): string | undefined {
+  const own = name === plugin ? undefined : engineSectionsOf(schema).find((each) => each.name === name);
+  const sections = own === undefined ? [schema] : [own.schema, ...(own.fallsBack ? [schema] : [])];
+  return Object.entries((defined?.properties ?? {}) as Schemas).find(
+    ([key, setting]) =>
+      !setting['x-secret'] && sections.some((section) => new SchemaCursor(section).child(key).isSecret),
+  )?.[0];
+}
+
 /** The code decides the type of a setting and whether it is secret. Other keywords, such as `minimum`, stay. */
 function withSettings(section: SectionSchema, settings: readonly [string, SectionSchema][]): SectionSchema {
   if (settings.length === 0) return section;

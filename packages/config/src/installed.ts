@@ -1,8 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Plugin } from '@coterie/contract';
+import { CoterieError, type Plugin } from '@coterie/contract';
 import type { Manifest } from '@coterie/contract/manifest';
 import type { LoadInput, SectionSchema } from './configuration.js';
-import { definitionsIn, engineSectionsOf, withEngineSettings } from './engine-sections.js';
+import {
+  definitionsIn,
+  engineSectionsOf,
+  undeclaredSecretOf,
+  withEngineSettings,
+} from './engine-sections.js';
 import { coreSchemas } from './schema-sections.js';
 
 /** The installed plugins. None of their code has run. */
@@ -33,7 +38,10 @@ export function declarationsOf({
   };
 }
 
-/** Returns the schema that a plugin's code calls for, or undefined if its package has that schema already. */
+/**
+ * Returns the schema that a plugin's code calls for, or undefined if its package has that schema already.
+ * @throws CoterieError COTERIE_E_CONFIG_VALUE if only the schema marks a setting of an engine as secret
+ */
 export function missingSchemaOf(
   { manifest, schema }: Installed['found'][number],
   plugin: Plugin,
@@ -41,6 +49,19 @@ export function missingSchemaOf(
   const engines = definitionsIn(plugin).filter((engine) => engine.schema !== undefined);
   if (engines.length === 0) return undefined;
   const complete = withEngineSettings(manifest, schema, engines, true);
+  // The complete schema takes the sections of engines from the code alone, and so lacks what the author has marked there.
+  const marked = {
+    ...complete,
+    $defs: { ...(complete['$defs'] as object), ...(schema?.['$defs'] as object) },
+  };
+  for (const engine of engines) {
+    const key = undeclaredSecretOf(engine, manifest.name, marked);
+    if (key !== undefined)
+      throw new CoterieError(
+        'COTERIE_E_CONFIG_VALUE',
+        `the schema marks ${key} with "x-secret", but the engine ${engine.name} takes it for an ordinary setting: add '${key}' to "secrets" in defineEngine and read it only in actions, or remove the mark`,
+      );
+  }
   return isDeepStrictEqual(complete, schema) ? undefined : complete;
 }
 

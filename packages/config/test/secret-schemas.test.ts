@@ -220,6 +220,29 @@ describe("The settings of an engine in its plugin's schema", () => {
     );
   });
 
+  it('are refused if only the schema marks one as secret, in a section that the engine may read', () => {
+    const plain = { name: 'shop', schema: { properties: { password: text } } };
+    const load = (manifest: object, schema: object, definition: object = plain): unknown =>
+      missingSchemaOf({ manifest, schema } as never, { engines: [{ definition }] } as never);
+    const marked = closed({ password: secret });
+    const referring = { ...closed({ password: { $ref: '#/$defs/key' } }), $defs: { key: secret } };
+    for (const [manifest, schema] of [
+      [OWN, marked],
+      [OWN, referring],
+      [OTHER, marked],
+      [OTHER, { ...closed({}), ...defining(marked) }],
+    ] as const) {
+      assert.throws(() => load(manifest, schema), {
+        code: 'COTERIE_E_CONFIG_VALUE',
+        message: /add 'password' to "secrets"/,
+      });
+      load(manifest, schema, ENGINE);
+    }
+    // These secrets belong to a service of the plugin.
+    load(OWN, closed({ password: text, token: secret }));
+    load(OTHER, { ...marked, ...defining(closed({ password: text })) });
+  });
+
   it('are declared under the name of their engine, unless a plugin or the daemon has that name', () => {
     const $defs = Object.fromEntries(
       ['shop', 'totem', 'wire'].map((name) => [`section:${name}`, closed(PROPERTIES)]),
