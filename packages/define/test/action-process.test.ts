@@ -184,7 +184,7 @@ describe('a callback of an action', () => {
     assert.deepEqual(await port.filterAwaiting(keep), [2, 3]);
   });
 
-  it('fails a method also with undefined, if it only reads a field', () => {
+  it('fails a method also with undefined, if it only reads a field or begins with its parameter', () => {
     type User = { deletedAt?: Date; left?: { at: Date } };
     const [users] = seenByChild({ find: (matches: (user: User) => unknown) => [{}, {}].filter(matches) });
     for (const source of [
@@ -194,6 +194,12 @@ describe('a callback of an action', () => {
       '(user) => user.deletedAt || user.left',
       'function (user) {\n  return user.deletedAt;\n}',
       '(user) => { return user.deletedAt; }',
+      '(user) => user.deletedAt && user.deletedAt < Date.now()',
+      'u=>u.email?.endsWith("//example.org")',
+      '({ email: address, roles = [] }) => address?.includes(roles[0])',
+      '(user, at) =>\n  // Most users have neither.\n  (user.deletedAt ?? user.left) && at > 0',
+      'function isGone(user) { /* or never */ return user.left?.at.getTime(); }',
+      '{ where(user        )          { return user.left && user.left.at > 0; } }.where',
     ])
       assert.throws(() => users.find(runInNewContext(`(${source})`)), NOT_AWAITED, source);
     for (const source of [
@@ -204,6 +210,10 @@ describe('a callback of an action', () => {
       '(user) => { user.deletedAt; }',
       '() => { return undefined; }',
       '(() => {}).bind(null)',
+      '(A) => Array.of(A).forEach(Object)',
+      '(user, at, all, list = Array) => Array.of(user).forEach(list)',
+      '(user) => { user.toString(); }',
+      '(user) => { [user].forEach((each) => each.deletedAt); }',
     ])
       users.find(runInNewContext(`(${source})`));
   });

@@ -4,10 +4,27 @@ import { REMEDY } from './packed.js';
 
 /**
  * Matches the source of a function that only reads a field, such as `(user) => user.deletedAt` or
- * `({ deletedAt }) => deletedAt`. Such a function exists for its result, so even `undefined` is an answer.
+ * `({ deletedAt }) => deletedAt`.
  */
 const READS_FIELD =
   /^(?:[\w$ ]*\([^()]*\)|[\w$]+)\s*(?:=>\s*)?(?:\{\s*return\s)?(?<==>\s*|return\s)(?!\s|void\b|undefined\b)[\w$.?[\]&| ]+[\s;}]*$/;
+
+/** Captures the parameters of a function that consists of one expression, and the name with which it begins. */
+const FIRST_NAME = /^(?:[\w$\s]*\(([^()]*)\)|([\w$]+))\s*(?:=>|(?:=>\s*)?\{\s*return\b)[\s(]*([\w$]+)/;
+const COMMENT = /\/\/.*|\/\*[^]*?\*\//g;
+const DEFAULT_VALUE = /=[^,}]*/g;
+
+/**
+ * Returns whether `undefined` is an answer of this callback. It is if the callback only reads fields, or if its
+ * expression begins with its own parameter, as in `(user) => user.email?.endsWith('.org')`. The expression of a
+ * listener usually begins with something else, as in `(progress) => console.log(progress)`.
+ */
+function existsForResult(callback: object): boolean {
+  const source = Function.prototype.toString.call(callback).replace(COMMENT, '');
+  const [, list, single = '', first] = FIRST_NAME.exec(source) ?? [];
+  const parameters = (list ?? single).replace(DEFAULT_VALUE, '').split(/[^\w$]+/);
+  return (first !== undefined && parameters.includes(first)) || READS_FIELD.test(source);
+}
 
 /** What a callback has given to a service, which has received only a promise for it. */
 export interface Answer {
@@ -24,7 +41,7 @@ export class CallbackAnswers {
   /** A promise is no answer, because a service in the same process would have received a promise too. */
   returned(callback: object, result: unknown): void {
     if (result instanceof Promise) return;
-    if (result !== undefined || READS_FIELD.test(Function.prototype.toString.call(callback)))
+    if (result !== undefined || existsForResult(callback))
       this.latest.set(callback, { number: ++this.count });
   }
 
