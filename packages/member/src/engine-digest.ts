@@ -10,6 +10,16 @@ const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"\n]+)
 /** The key under which every copy of the SDK keeps the versions of a definition. */
 const VERSIONS = Symbol.for('@coterie/sdk/versions@1');
 
+interface Version {
+  readonly spec: object;
+  readonly source?: { readonly modules: readonly string[]; readonly ordinal?: number };
+}
+
+/** Returns the versions of an engine, of which the latest comes last. A plugin of services has none. */
+export function versionsOf(definition: Definition): readonly Version[] {
+  return (definition as { [VERSIONS]?: readonly Version[] })[VERSIONS] ?? [];
+}
+
 /** A digest of the code of a member's own engines. It runs none of that code, and leaves installed packages out. */
 export function engineDigest({ localEngines }: MemberConfiguration): string {
   const sources = localEngines.map((engine) =>
@@ -33,8 +43,7 @@ function modulesOf(url: string): string[] {
 
 /** Returns the source of a definition's functions. Only they count: in the program's thread, it may be part of a bundle. */
 export function handlersOf(definition: Definition): string[] {
-  const versions = (definition as { [VERSIONS]?: readonly { readonly spec: object }[] })[VERSIONS] ?? [];
-  return versions
+  return versionsOf(definition)
     .flatMap(({ spec }) => Object.values(spec) as unknown[])
     .flatMap((part) => (typeof part === 'object' ? Object.entries(part ?? {}) : [['', part]]))
     .flatMap(([name, value]) => (typeof value === 'function' ? `${name} ${value}` : []));

@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url';
 import type { Plugin } from '@coterie/sdk';
 import { isEngineDefinition, type EngineDefinition } from '@coterie/sdk/define';
 import { attempt } from '@coterie/sdk/internal';
+import { versionsOf } from './engine-digest.js';
 import { describePlugin, isServicePlugin } from './local-services.js';
 import type { JoinOptions } from './options.js';
 import { refused } from './refused.js';
@@ -22,7 +23,7 @@ interface EngineModule {
    * An engine, or the description of a plugin of services. Left out: all such plugins that the module exports, and the
    * latest version of each engine.
    */
-  readonly only?: { readonly name: string; readonly version: number } | string;
+  readonly only?: { readonly name: string; readonly identity: string } | string;
 }
 
 /** An engine, or a plugin of services, that is no package. */
@@ -44,8 +45,13 @@ export function localEnginesOf({ engines = [], thread }: Partial<JoinOptions>): 
       return [{ url: importable(engine.local?.module, only, 'plugin'), only }];
     }
     if (thread === 'program') return [engine];
-    const { name, wire, module } = engine;
-    return [{ url: importable(module, `the engine ${name}`, 'engine'), only: { name, version: wire.max } }];
+    const { name, module } = engine;
+    return [
+      {
+        url: importable(module, `the engine ${name}`, 'engine'),
+        only: { name, identity: identityOf(engine) },
+      },
+    ];
   });
 }
 
@@ -91,15 +97,32 @@ async function read({ url, only }: EngineModule): Promise<readonly Definition[]>
   if (typeof only === 'string') return [select(plugins, only, url)];
   const found = values
     .filter(isEngineDefinition)
-    .filter(({ name, wire }) => only === undefined || (name === only.name && wire.max === only.version))
+    .filter((each) => only === undefined || identityOf(each) === only.identity)
     .sort((a, b) => a.wire.max - b.wire.max);
-  const all = [...new Map(found.map((each) => [each.name, each])).values(), ...(only ? [] : plugins)];
+  const latest = [...new Map(found.map((each) => [each.name, each])).values()];
+  for (const { name, wire, engine } of latest)
+    if (found.some((each) => each.name === name && each.wire.max === wire.max && each.engine !== engine))
+      throw refused(
+        `${url} exports more than one definition of the engine ${name}: export only one, or list the URL of a module that does`,
+      );
+  const all = [...latest, ...(only ? [] : plugins)];
   if (all.length > 0) return all;
   throw refused(
     only === undefined
       ? `${url} exports no engine from defineEngine, and no services from definePlugin`
-      : `${url} defines the engine ${only.name}, but does not export it: export it, or list the URL of a module that does. ${OWN_ENTRY}\n${WITHOUT_TOOLS}`,
+      : `${url} defines the engine ${only.name}, but does not export it: export the definition that you pass to join, or list the URL of a module that does. ${OWN_ENTRY}\n${WITHOUT_TOOLS}`,
   );
+}
+
+/**
+ * Identifies a definition among the exports of its module, in any thread. The calling modules count, because a program
+ * may call a factory of that module with other arguments. A loader or a test runner adds its own modules to the stack.
+ */
+function identityOf(definition: EngineDefinition): string {
+  const { modules: [, ...callers] = [], ordinal = 0 } = versionsOf(definition).at(-1)?.source ?? {};
+  const tool = callers.findIndex((url) => url.includes('/node_modules/'));
+  const own = tool < 0 ? callers : callers.slice(0, tool);
+  return JSON.stringify([definition.name, definition.wire.max, ordinal, own]);
 }
 
 function select(plugins: readonly Plugin[], description: string, url: string): Plugin {
