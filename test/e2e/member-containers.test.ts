@@ -206,6 +206,22 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await first.says(/^closed .*shop\.test now stands only for 10\.98\.0\.2/m);
   });
 
+  it('stop if all their names move to new replicas, which then form the only cluster', async () => {
+    const members = ['shop-0.test', 'shop-1.test'];
+    const code = `${joining({ members })}
+      member.closed.then((reason) => console.log('closed', reason?.message));${REPLICA}`;
+    const startAt = (...hosts: number[]): Promise<MemberProgram[]> => {
+      site.publish({ 'shop-0.test': [hosts[0]!], 'shop-1.test': [hosts[1]!] });
+      return Promise.all(hosts.map((host, ordinal) => site.start(host, `shop-${ordinal}`, code)));
+    };
+    const old = await startAt(1, 2);
+    await settled(old, [1, 2]);
+    const replacements = await startAt(3, 4);
+    for (const each of old) await each.says(/^closed .*now stands only for 10\.98\.0\.[34]/m);
+    await settled(replacements, [1, 2]);
+    for (const each of replacements) assert.doesNotMatch(each.said, /^closed/m);
+  });
+
   it('pass a rollout that starts the replacement first, while its name lists both addresses', async () => {
     const members = ['shop-0.test', 'shop-1.test', 'shop-2.test'];
     const publish = (...hosts: number[]): void =>

@@ -174,7 +174,7 @@ export class MemberNode {
       conflict: (refusal) => built.refuse(refusal),
       replaced: (refusal) => built.yieldName(refusal),
     };
-    void watchSharedNames(options.nodes, host, log, events, ended.signal);
+    void watchSharedNames(options.nodes, nodeId, host, log, events, ended.signal);
     const built = new MemberNode(nodeId, executive, configuration, read, () => {
       ended.abort();
       programLog.flush();

@@ -1,7 +1,8 @@
 /*
  * A name that stands for several hosts would make each of them the same member. That happens for a short time when a
  * rollout starts the replacement first, and lastingly with the name of a service. In both cases, the replica that has
- * had the name to itself keeps running, and the others wait.
+ * had the name to itself keeps running, and the others wait. A name can also move to a new replica without ever being
+ * shared. The new replica then waits for nothing, so the old one has to stop.
  */
 import { isIP } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
@@ -16,6 +17,10 @@ const FIRST_INTERVAL_MS = 1000;
 const MAX_INTERVAL_MS = 10_000;
 /** A waiting replica takes over after this many lookups in a row without the other host, which meanwhile notices too. */
 const LOOKUPS_BEFORE_TAKEOVER = 3;
+/** A replica stops after this many lookups that have found its name only elsewhere. A single one may be outdated. */
+const LOOKUPS_BEFORE_STOP = 5;
+/** The same for an address that the name had before this replica, because DNS caches often keep it for 30 seconds. */
+const LOOKUPS_OF_EARLIER_ADDRESS = 60;
 
 type Names = Pick<Host, 'addresses' | 'resolved'>;
 
@@ -69,10 +74,12 @@ export async function awaitOwnName(node: ListedNode, signal: AbortSignal): Promi
 
 /**
  * Watches the names of a running node until `signal` aborts, or until one of the events has happened.
+ * @param ownId the id of the running node
  * @param start the names as the node has found them at its start
  */
 export async function watchSharedNames(
   nodes: readonly ListedNode[],
+  ownId: number,
   start: Names,
   log: Log,
   events: NameEvents,
@@ -82,6 +89,9 @@ export async function watchSharedNames(
   // As long as the name has led here without a gap, every later replica has found it shared, and waits.
   let isFirst = leadsHere(nodes, start);
   let before: SharedName | undefined;
+  // The name of another member may leave this host, if both members have run here.
+  const own = named(nodes).find(({ nodeid }) => Number(nodeid) === ownId);
+  const ownName = own && new OwnName(own, start);
   for (let pause = FIRST_INTERVAL_MS; ;) {
     const host = await lookUpAfter(pause, nodes, signal);
     if (signal.aborted) return;
@@ -97,9 +107,51 @@ export async function watchSharedNames(
           `${before!.node.ring0_addr} now stands only for ${successors.join(', ')}, which replaces this replica`,
         ),
       );
+    if (ownName?.hasMoved(host))
+      return events.conflict(
+        refused(
+          `${own!.ring0_addr} now stands only for ${addressesOf(own!, host).join(', ')}, where another replica may be running as this member`,
+        ),
+      );
     isFirst = leadsHere(nodes, host);
     before = shared;
-    pause = shared === undefined ? Math.min(2 * pause, MAX_INTERVAL_MS) : FIRST_INTERVAL_MS;
+    const isInDoubt = shared !== undefined || ownName?.isElsewhere;
+    pause = isInDoubt ? FIRST_INTERVAL_MS : Math.min(2 * pause, MAX_INTERVAL_MS);
+  }
+}
+
+/** Follows where the name of the running node leads. */
+class OwnName {
+  /** Whether the latest lookup has found the name only elsewhere, although it used to lead here. */
+  isElsewhere = false;
+  /** The addresses of the name when it last led only here. They stay its own while an interface is down. */
+  private own: readonly string[] | undefined;
+  /** The addresses of the name before it first led here. */
+  private readonly earlier = new Set<string>();
+  private lookupsElsewhere = 0;
+
+  constructor(
+    private readonly node: ListedNode,
+    start: Names,
+  ) {
+    this.hasMoved(start);
+  }
+
+  /** Takes in a lookup, and returns whether the node has lost its name. A lookup without addresses proves nothing. */
+  hasMoved(host: Names): boolean {
+    const { node, earlier } = this;
+    const found = addressesOf(node, host);
+    const isHere = leadsHere([node], host);
+    if (isHere && sharedNameIn([node], host) === undefined) this.own = found;
+    const { own } = this;
+    if (own === undefined) for (const address of found) earlier.add(address);
+    this.isElsewhere = !isHere && found.length > 0 && found.every((each) => own?.includes(each) === false);
+    if (found.length > 0) this.lookupsElsewhere = this.isElsewhere ? this.lookupsElsewhere + 1 : 0;
+    const mayBeCached = found.every((address) => earlier.has(address));
+    return (
+      this.isElsewhere &&
+      this.lookupsElsewhere >= (mayBeCached ? LOOKUPS_OF_EARLIER_ADDRESS : LOOKUPS_BEFORE_STOP)
+    );
   }
 }
 

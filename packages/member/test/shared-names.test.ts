@@ -37,14 +37,21 @@ describe("The members' names", () => {
   });
   afterEach(() => end.abort());
 
-  function watch(names: readonly string[] = ['shop']): void {
+  function watch(names: readonly string[] = ['shop'], ownId = 1): void {
     const nodes = names.map((name, at) => ({ nodeid: at + 1, ring0_addr: name }));
     const start = { addresses: [HERE], resolved: new Map([['shop', addresses]]) };
     const events = {
       conflict: ({ message }: Error) => heard.push(`conflict: ${message}`),
       replaced: ({ message }: Error) => heard.push(`replaced: ${message}`),
     };
-    void watchSharedNames(nodes, start, (level, line) => heard.push(`${level}: ${line}`), events, end.signal);
+    void watchSharedNames(
+      nodes,
+      ownId,
+      start,
+      (level, line) => heard.push(`${level}: ${line}`),
+      events,
+      end.signal,
+    );
   }
 
   async function lookupsWithin(ms: number): Promise<string[]> {
@@ -85,6 +92,57 @@ describe("The members' names", () => {
       'warn',
       'warn',
     ]);
+  });
+
+  const times = (count: number, list: string[]): string[][] => Array.from({ length: count }, () => list);
+
+  it('stop a replica at once if five lookups, a second apart, have found its name only elsewhere', async () => {
+    watch();
+    assert.deepEqual(await after([HERE], [HERE], [OTHER]), []);
+    for (let more = 0; more < 3; more++) assert.deepEqual([await lookupsWithin(1000), heard], [['shop'], []]);
+    assert.deepEqual(await after([OTHER]), ['conflict']);
+    assert.match(heard[0]!, /shop now stands only for 10\.0\.0\.2/);
+  });
+
+  it('stop no replica on a lookup that fails or finds nothing, but count on after it', async () => {
+    watch();
+    assert.deepEqual(await after(...times(70, []), ...times(4, [OTHER]), ...times(70, [])), []);
+    const { lookUp } = hostNames;
+    pretend(hostNames, { lookUp: () => assert.fail('the resolver is broken') });
+    assert.deepEqual(await after(...times(70, [OTHER])), []);
+    pretend(hostNames, { lookUp });
+    assert.deepEqual(await after([OTHER]), ['conflict']);
+  });
+
+  it('stop no replica whose name returns in time', async () => {
+    watch();
+    assert.deepEqual(await after(...times(4, [OTHER]), [HERE], ...times(4, [OTHER]), [HERE]), []);
+  });
+
+  it('stop no replica whose name has never led to it, as behind NAT', async () => {
+    addresses = [OTHER];
+    watch();
+    assert.deepEqual(await after(...times(70, [OTHER]), ...times(70, ['10.0.0.3'])), []);
+  });
+
+  it("stop no replica if another member's name leaves its host", async () => {
+    watch(['shop', HERE], 2);
+    assert.deepEqual(await after(...times(70, [OTHER])), []);
+  });
+
+  it('stop no replica whose interface is down, or of whose name only one address family is found', async () => {
+    addresses = [HERE, 'fd00::1'];
+    watch();
+    assert.deepEqual(await after(...times(70, ['fd00::1'])), []);
+    pretend(os, { networkInterfaces: () => ({}) });
+    assert.deepEqual(await after(...times(70, [HERE])), []);
+  });
+
+  it('stop a replica only after a minute if a cache may still hold the address of its predecessor', async () => {
+    addresses = [OTHER];
+    watch();
+    assert.deepEqual(await after([HERE], ...times(59, [OTHER])), []);
+    assert.deepEqual(await after([OTHER]), ['conflict']);
   });
 
   for (const gap of [[], [OTHER]]) {
