@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withLocalDependencies } from '../dist/install/local-dependencies.js';
 import { packageJsonIn, requestOf } from '../dist/install/requests.js';
+import { vendorTarball } from '../dist/install/vendor-tarball.js';
+import { editPackageJson } from '../dist/package-json.js';
 import { tarballOf, unpack, type PackedFile } from '../dist/pack.js';
 
 describe('The local dependencies of an added tarball', () => {
@@ -14,8 +16,12 @@ describe('The local dependencies of an added tarball', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  function pack(name: string, keys: object = {}, files: readonly PackedFile[] = []): string {
-    const path = join(folder, name, `${name}-1.0.0.tgz`);
+  function pack(
+    name: string,
+    keys: { version?: string; [key: string]: unknown } = {},
+    files: readonly PackedFile[] = [],
+  ): string {
+    const path = join(folder, name, `${name}-${keys.version ?? '1.0.0'}.tgz`);
     const data = Buffer.from(JSON.stringify({ name, version: '1.0.0', ...keys }));
     mkdirSync(join(folder, name), { recursive: true });
     writeFileSync(path, tarballOf([{ path: 'package.json', data }, ...files]));
@@ -41,7 +47,7 @@ describe('The local dependencies of an added tarball', () => {
       name: 'prices',
       version: '1.0.0',
       dependencies: { other: '^1.0.0' },
-      peerDependencies: { tax: '*' },
+      peerDependencies: { tax: '1.0.0' },
       peerDependenciesMeta: { tax: { optional: true } },
     });
   });
@@ -61,6 +67,82 @@ describe('The local dependencies of an added tarball', () => {
       files.map((each) => file(each)),
     );
     assert.deepEqual(requestsFor(path), [requestOf(path, folder)]);
+  });
+
+  describe('if the project has another version', () => {
+    const SERVICE = { coterie: { kind: 'service' } };
+    const money = (version: string, keys: object = {}): string => pack('money', { version, ...keys });
+    const plugin = (name: string, version: string): string =>
+      pack(name, { ...SERVICE, dependencies: { money: `file:../money/money-${version}.tgz` } });
+    const list = (name: string, spec: string): void =>
+      editPackageJson(folder, (json) => void ((json.dependencies ??= {})[name] = spec));
+
+    /** Lists the packages in the project as a package manager would. Returns the versions of `money` among them. */
+    function add(...paths: string[]): string[] {
+      const given = paths.map((path) => requestOf(path, folder));
+      const { requests } = withLocalDependencies(given, folder);
+      for (const each of requests) list(each.name!, vendorTarball(each, folder).slice(each.name!.length + 1));
+      return requests.flatMap(({ name, path }) => (name === 'money' ? packageJsonIn(path!)!.version : []));
+    }
+
+    it('get the version of a library that the plugin names, also an earlier one or a prerelease', () => {
+      for (const version of ['1.0.0', '1.1.0-rc.1', '2.0.0', '1.0.0']) {
+        money(version);
+        assert.deepEqual(add(plugin('tax', version)), [version]);
+      }
+      assert.deepEqual(add(plugin('prices', '1.0.0')), []);
+    });
+
+    it('take that version from the tarball, or from its name if the path leads nowhere', () => {
+      const path = money('1.1.0-rc.1');
+      add(plugin('tax', '1.1.0-rc.1'));
+      rmSync(path);
+      const wanting = (file: string): string[] =>
+        add(pack('tax', { dependencies: { money: `file:${file}` } }));
+      assert.deepEqual(wanting('../money/money-1.1.0-rc.1.tgz'), []);
+      assert.deepEqual(wanting('vendor/money-1.1.0-rc.1-0123abcd.tgz'), []);
+      assert.throws(() => wanting('../money/money-1.1.0-rc.2.tgz'), /is no tarball of that package/);
+      renameSync(money('3.0.0'), join(folder, 'money/latest.tgz'));
+      assert.deepEqual(wanting('../money/latest.tgz'), ['3.0.0']);
+    });
+
+    it('are refused if two plugins name different versions of a library, until both are upgraded', () => {
+      const [, second] = [money('1.0.0'), money('2.0.0')];
+      const conflict = {
+        code: 'COTERIE_E_INSTALL',
+        message: /only one version of money.* tax needs 1\.0\.0/,
+      };
+      assert.throws(() => add(plugin('prices', '2.0.0'), plugin('tax', '1.0.0')), conflict);
+      assert.throws(() => add(plugin('tax', '1.0.0'), second), conflict);
+      add(plugin('tax', '1.0.0'));
+      assert.throws(() => add(plugin('prices', '2.0.0')), conflict);
+      assert.throws(() => add(plugin('prices', '2.0.0'), second), conflict);
+      assert.throws(() => add(plugin('prices', '2.0.0'), plugin('tax', '1.0.0')), conflict);
+      assert.deepEqual(add(plugin('prices', '2.0.0'), plugin('tax', '2.0.0')), ['2.0.0']);
+    });
+
+    it('replace a library of the project itself only if the command names the new one', () => {
+      list('money', `file:${money('1.0.0')}`);
+      const second = money('2.0.0');
+      assert.throws(() => add(plugin('tax', '2.0.0')), /money 1\.0\.0, which the project itself uses/);
+      assert.deepEqual(add(plugin('tax', '2.0.0'), second), ['2.0.0']);
+    });
+
+    it('do the same if an installed plugin does not say which version it needs', () => {
+      add(pack('tax', { ...SERVICE, peerDependencies: { money: '*' } }), money('1.0.0'));
+      const second = money('2.0.0');
+      assert.throws(() => add(plugin('prices', '2.0.0')), /money 1\.0\.0, which tax uses/);
+      assert.deepEqual(add(plugin('prices', '2.0.0'), second), ['2.0.0']);
+    });
+
+    it('upgrade a plugin, but never downgrade it', () => {
+      for (const version of ['1.0.0', '1.1.0-rc.1']) {
+        money(version, SERVICE);
+        assert.deepEqual(add(plugin('tax', version)), [version]);
+      }
+      assert.deepEqual(add(plugin('prices', '1.0.0')), []);
+      assert.deepEqual(add(money('2.0.0', SERVICE)), ['2.0.0']);
+    });
   });
 
   it('may form a cycle', () => {

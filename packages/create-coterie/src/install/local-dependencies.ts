@@ -1,20 +1,25 @@
 /*
  * `npm install ../tax.tgz` records a path, which stays in the tarball of the dependent package. Package managers look for
  * that path in node_modules, and fail. An override would correct the path, but npm 9.2 fails on any that is a file. So
- * the project lists the dependency itself, and its copy of the tarball names the dependency as a peer.
+ * the project lists the dependency itself, and its copy of the tarball names the dependency as a peer. All plugins
+ * then share one copy of a library, so they have to agree on its version.
  */
-import { basename, dirname, normalize, resolve } from 'node:path';
+import { basename, dirname, join, normalize, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import lt from 'semver/functions/lt.js';
+import satisfies from 'semver/functions/satisfies.js';
 import valid from 'semver/functions/valid.js';
 import { tarballOf, unpack, type PackedFile } from '../pack.js';
 import {
   dependenciesOf,
   installedPackage,
+  pathOf,
   readPackageJson,
   textOfJson,
+  type Dependencies,
   type PackageJson,
 } from '../package-json.js';
+import { isWithin } from './files.js';
 import { OWN_NAME } from './own-packages.js';
 import { packageJsonIn, requestOf, type Request } from './requests.js';
 
@@ -25,17 +30,24 @@ interface LocalDependency {
   readonly path: string;
 }
 
+/** The versions of a package that another one accepts. */
+interface Demand {
+  readonly dependent: string;
+  readonly name: string;
+  readonly range: string;
+}
+
 /**
  * Returns the requests, with repacked tarballs where necessary, followed by the dependencies that the project lacks.
  * `needed` holds the names of all local dependencies.
- * @throws CoterieError COTERIE_E_INSTALL if the user has to name such a dependency
+ * @throws CoterieError COTERIE_E_INSTALL if the user has to name such a dependency, or if versions conflict
  */
 export function withLocalDependencies(
   given: readonly Request[],
   project: string,
 ): { requests: Request[]; needed: ReadonlySet<string> } {
   const requests = [...given];
-  const needed = new Set<string>();
+  const demands: Demand[] = [];
   // The list grows during this loop.
   for (const [index, request] of requests.entries()) {
     const json = request.path === undefined ? undefined : packageJsonIn(request.path);
@@ -44,14 +56,28 @@ export function withLocalDependencies(
     const files = unpack(request.path!);
     const dependencies = candidates.filter((each) => !isShipped(each, files));
     if (dependencies.length === 0) continue;
-    requests[index] = { ...request, repacked: withPeers(files, json!, dependencies) };
+    const peers: Dependencies = {};
     for (const dependency of dependencies) {
-      needed.add(dependency.name);
-      if (requests.some(({ name }) => name === dependency.name) || isInstalled(dependency, project)) continue;
-      requests.push(find(dependency, request, project));
+      const { name } = dependency;
+      const wanted = versionOf(dependency, request);
+      if (!requests.some((each) => each.name === name) && !isInstalled(name, wanted, project))
+        requests.push(find(dependency, request, project));
+      const requested = requests.find((each) => each.name === name);
+      const chosen = requested ? packageOf(requested) : listedPackage(name, project);
+      peers[name] = (isLibrary(chosen) && wanted) || '*';
+      demands.push({ dependent: request.name!, name, range: peers[name] });
     }
+    requests[index] = { ...request, repacked: withPeers(files, json!, peers) };
   }
-  return { requests, needed };
+  const staying = Object.keys(dependenciesOf(readPackageJson(project))).filter(
+    (name) => isVendored(name, project) && !requests.some((each) => each.name === name),
+  );
+  const all = [...demands, ...staying.flatMap((name) => demandsOf(name, project))];
+  for (const [index, request] of requests.entries()) {
+    refuseConflict(request, all);
+    if (index >= given.length) refuseGuess(request, all.slice(demands.length), project);
+  }
+  return { requests, needed: new Set(demands.map(({ name }) => name)) };
 }
 
 /** Coterie's own packages are left to `pinOwnPackages`. */
@@ -67,12 +93,78 @@ function isShipped({ name, path }: LocalDependency, files: readonly PackedFile[]
   return files.some((file) => places.some((place) => `${file.path}/`.startsWith(place)));
 }
 
-/** An older version does not count. Only the name that `npm pack` has given to the tarball tells the wanted version. */
-function isInstalled({ name, path }: LocalDependency, project: string): boolean {
+/** Returns the version of the tarball to which the path leads, or else the version in the name from `npm pack`. */
+function versionOf({ name, path }: LocalDependency, dependent: Request): string | null {
+  const json = packageJsonIn(resolve(dirname(dependent.path!), path));
+  if (json?.name === name) return valid(json.version);
+  // `vendorTarball` may have appended a checksum.
+  const file = basename(dirname(path)) === 'vendor' ? path.replace(/-[\da-f]{8}\.tgz$/, '.tgz') : path;
+  return valid(/-(v?\d+\.\d+\.\d+.*)\.tgz$/.exec(basename(file))?.[1]);
+}
+
+/** A library must have the wanted version. A plugin may be newer, because the operator chooses which version runs. */
+function isInstalled(name: string, wanted: string | null, project: string): boolean {
   if (!Object.hasOwn(dependenciesOf(readPackageJson(project)), name)) return false;
-  const wanted = valid(/-(\d+\.\d+\.\d+)\.tgz$/.exec(basename(path))?.[1]);
-  const present = valid(installedPackage(name, project)?.version);
-  return wanted === null || present === null || !lt(present, wanted);
+  const json = listedPackage(name, project);
+  const present = valid(json?.version);
+  return wanted === null || present === null || (isLibrary(json) ? present === wanted : !lt(present, wanted));
+}
+
+function isLibrary(json: PackageJson | undefined): json is PackageJson {
+  return json !== undefined && json.coterie === undefined;
+}
+
+/** Returns undefined for a package that only the package manager can fetch. */
+function packageOf({ path }: Request): PackageJson | undefined {
+  return path === undefined ? undefined : packageJsonIn(path);
+}
+
+/** Returns a dependency of the project, also if a fresh clone has not installed it yet. */
+function listedPackage(name: string, project: string): PackageJson | undefined {
+  const path = listedPath(name, project);
+  return (path === undefined ? undefined : packageJsonIn(path)) ?? installedPackage(name, project);
+}
+
+function listedPath(name: string, project: string): string | undefined {
+  return pathOf(dependenciesOf(readPackageJson(project))[name], project);
+}
+
+/** Whether `plugins add` has installed this dependency from a tarball. */
+function isVendored(name: string, project: string): boolean {
+  const path = listedPath(name, project);
+  return path !== undefined && isWithin(join(project, 'vendor'), path);
+}
+
+function demandsOf(dependent: string, project: string): Demand[] {
+  const { peerDependencies = {} } = listedPackage(dependent, project) ?? {};
+  return Object.entries(peerDependencies).map(([name, range]) => ({ dependent, name, range }));
+}
+
+function refuseConflict(request: Request, demands: readonly Demand[]): void {
+  const json = packageOf(request);
+  if (!isLibrary(json)) return;
+  const all = demands.filter(({ name, range }) => name === request.name && range !== '*');
+  if (all.every(({ range }) => satisfies(json.version, range))) return;
+  const needs = all.map(({ dependent, range }) => `${dependent} needs ${range}`).join(', ');
+  throw new CoterieError(
+    'COTERIE_E_INSTALL',
+    `the project can hold only one version of ${request.name}, and this change would install ${json.version}, but ${needs}: add packages that agree on the version in one command, or remove one of them`,
+  );
+}
+
+/** Keeps the command from replacing a library by itself if it cannot tell which version the library's users need. */
+function refuseGuess({ name = '', path }: Request, staying: readonly Demand[], project: string): void {
+  if (!Object.hasOwn(dependenciesOf(readPackageJson(project)), name)) return;
+  const present = listedPackage(name, project);
+  if (!isLibrary(present)) return;
+  const user = isVendored(name, project)
+    ? staying.find((each) => each.name === name && each.range === '*')?.dependent
+    : 'the project itself';
+  if (user === undefined) return;
+  throw new CoterieError(
+    'COTERIE_E_INSTALL',
+    `this change would replace ${name} ${present.version}, which ${user} uses: if that is safe, also name ${path} in the command`,
+  );
 }
 
 /** `npm pack` writes the tarball into the folder of its package, so the path still leads to the dependency from there. */
@@ -92,14 +184,10 @@ function find({ name, path }: LocalDependency, dependent: Request, project: stri
 }
 
 /** The peers are optional, so that no package manager asks a registry for a private name. */
-function withPeers(
-  files: readonly PackedFile[],
-  json: PackageJson,
-  dependencies: readonly LocalDependency[],
-): Buffer {
-  for (const { name } of dependencies) {
+function withPeers(files: readonly PackedFile[], json: PackageJson, peers: Dependencies): Buffer {
+  for (const [name, range] of Object.entries(peers)) {
     delete json.dependencies?.[name];
-    (json.peerDependencies ??= {})[name] = '*';
+    (json.peerDependencies ??= {})[name] = range;
     (json.peerDependenciesMeta ??= {})[name] = { optional: true };
   }
   const data = Buffer.from(textOfJson(json));

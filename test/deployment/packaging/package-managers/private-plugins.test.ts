@@ -69,13 +69,22 @@ describe('Plugins that depend on tarballs, with', function () {
         assert.doesNotMatch(await add(prices, tax), /COTERIE_/);
         assert.deepEqual(running(), ['prices@1', 'tax@1']);
 
-        pack(home, 'tax', '2.0.0', { money: '1.0.0' });
+        pack(home, 'money', '1.1.0-rc.1', {}, 'library');
+        await assert.rejects(
+          add(pack(home, 'stock', '1.0.0', { money: '1.1.0-rc.1' })),
+          /only one version of @private\/money.*tax needs 1\.0\.0/,
+        );
+        pack(home, 'tax', '2.0.0', { money: '1.1.0-rc.1' });
         await add(pack(home, 'prices', '2.0.0', { tax: '2.0.0' }));
         assert.deepEqual(running(), ['prices@2', 'tax@2']);
 
         rmSync(home, { recursive: true });
         await type('rm -rf node_modules', `cd ${root}`, 'rm -rf node_modules', MANAGERS[manager].frozen);
         await type(`node -e "import('@private/prices')"`);
+        assert.match(
+          await type(`node -p "require('@private/money/package.json').version"`),
+          /^1\.1\.0-rc\.1$/m,
+        );
         assert.deepEqual(running(), ['prices@2', 'tax@2']);
         assert.deepEqual(registry.requestsFor('private'), []);
       });
