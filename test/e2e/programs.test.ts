@@ -16,7 +16,7 @@ import { RunningProgram } from '@coterie/test-support/members/running-program';
 const PATIENCE = 30_000;
 const NODES = [1, 2, 3];
 /** TypeScript programs without type annotations, which also have to run as JavaScript. */
-const both = ['forget', 'majority', 'maintenance', 'invoices', 'sessions', 'backup'];
+const both = ['forget', 'majority', 'verbose', 'invoices', 'sessions', 'backup'];
 
 describeWith([program('setpriv')], 'the programs for the built-in services', function () {
   this.timeout(120_000);
@@ -110,10 +110,10 @@ describeWith([program('setpriv')], 'the programs for the built-in services', fun
   });
 
   it('confdb: all copies see the switch change', async () => {
-    const copies = startBoth('maintenance');
-    for (const copy of copies) await copy.says(/^maintenance is off$/);
-    const third = start('maintenance.mjs', 3, 'on');
-    await third.says(/^maintenance is on$/);
+    const copies = startBoth('verbose');
+    for (const copy of copies) await copy.says(/^verbose is off$/);
+    const third = start('verbose.mjs', 3, 'on');
+    await third.says(/^verbose is on$/);
     for (const copy of copies) await copy.says(/^now it is on$/);
   });
 

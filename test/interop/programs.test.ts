@@ -83,10 +83,10 @@ describeWith(needs, 'the programs in C of docs/reference/c.md', function () {
     await says(js, /^node 2 has changed ann; still cached: bob$/m);
   });
 
-  it('maintenance follows the switch that another node changes', async () => {
-    const first = start(1, inFolder('maintenance'), 'on');
+  it('verbose follows the switch that another node changes', async () => {
+    const first = start(1, inFolder('verbose'), 'on');
     await says(first, /^now it is on$/m);
-    start(2, inFolder('maintenance'), 'off');
+    start(2, inFolder('verbose'), 'off');
     await says(first, /^now it is off$/m);
   });
 

@@ -4,6 +4,7 @@ import { ServiceError } from '@coterie/sdk/client';
 import { pretending } from '@coterie/test-support/pretend';
 import { Config } from '@oclif/core';
 import { explainKey } from '../dist/answers.js';
+import DbDelete from '../dist/cli/commands/db/delete.js';
 import DbGet from '../dist/cli/commands/db/get.js';
 import DbSet from '../dist/cli/commands/db/set.js';
 import DbTree from '../dist/cli/commands/db/tree.js';
@@ -12,23 +13,28 @@ import { ConfdbClient } from '../dist/client.js';
 
 describe('The commands for the database', () => {
   const pretend = pretending();
+  const lines: string[] = [];
   let config: Config;
   before(async () => (config = await Config.load(import.meta.dirname)));
 
   /** Returns the options of the command's connection. Every section declares the same settings, except `app`. */
-  async function run(Command: typeof DbGet | typeof DbSet | typeof DbTree, ...argv: string[]) {
+  async function run(
+    Command: typeof DbGet | typeof DbSet | typeof DbDelete | typeof DbTree,
+    ...argv: string[]
+  ) {
     let options: { stale?: boolean; map?: string; exitsIfHung?: true } = {};
     const database = {
       get: async (key: string) =>
         key === 'runtime.settings.app' ? undefined : value.string('port password'),
       set: async () => undefined,
+      delete: async () => true,
       iterate: () => [{ key: 'a.b', value: value.u8(1) }].values(),
       [Symbol.asyncDispose]: async () => undefined,
     };
     pretend(ConfdbClient, { connect: async (given: object) => (Object.assign(options, given), database) });
     const command: DatabaseCommand = new Command([...argv, '--run-dir', '/none'], config);
     await Object.assign(command, {
-      log: () => undefined,
+      log: (line: string) => lines.push(line),
       exitIfHung: () => (options = { exitsIfHung: true }),
     }).run();
     return options;
@@ -44,6 +50,28 @@ describe('The commands for the database', () => {
         [false, undefined],
       ],
     );
+  });
+
+  it('say on a terminal, and only there, that a change is local', async () => {
+    const { isTTY } = process.stdout;
+    const said = async (isTerminal: boolean, key: string): Promise<string[]> => {
+      lines.length = 0;
+      process.stdout.isTTY = isTerminal;
+      await run(DbSet, key, 'true');
+      await run(DbDelete, key);
+      return lines.map((line) => line.split('. ')[0]!);
+    };
+    try {
+      assert.deepEqual(
+        await said(true, 'fleet.freeze'),
+        Array(2).fill('fleet.freeze has changed only on this node'),
+      );
+      assert.deepEqual(await said(false, 'fleet.freeze'), []);
+      for (const key of ['cluster.fleet.freeze', 'quorum.expected_votes', 'stats.clear.all'])
+        assert.deepEqual(await said(true, key), []);
+    } finally {
+      process.stdout.isTTY = isTTY;
+    }
   });
 
   it('use the map with the key, unless the user has chosen another one', async () => {

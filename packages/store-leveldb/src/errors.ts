@@ -14,9 +14,9 @@ export const errors = declareErrors({
   },
   COTERIE_W_BACKUP_OMITS: {
     meaning:
-      'The backup was written, but it lacks the data of the named engines, because the node keeps that data only in memory.',
+      'The backup was written, but it lacks the data of the named engines or of the cluster map, because the node keeps that data only in memory.',
     remedy:
-      'Take the backup on a node that has a folder. If the engine says "durable: false" or is listed in system.memory_engines, remove that choice first.',
+      'Take the backup on a node that has a folder. If the engine says "durable: false" or is listed in system.memory_engines, remove that choice first. To save the cluster map, run "coterie db tree --map cluster".',
   },
 });
 

@@ -12,16 +12,24 @@ import { checkArgument } from '@coterie/sdk/portable';
 import { writeBackup } from './backup-file.js';
 import { EMPTY_BACKUP } from './backup-format.js';
 import { backupFailure } from './backup-failure.js';
-import { SERVICE, StoreRequest } from './wire.js';
+import { CLUSTER_MAP, SERVICE, StoreRequest } from './wire.js';
 
 export interface TakenBackup {
   readonly bytes: number;
-  /** The engines whose data the backup lacks, because the node keeps it only in memory. */
+  /**
+   * The engines whose data the backup lacks, because the node keeps it only in memory. The entry `cluster.` stands for
+   * the cluster map.
+   */
   readonly omitted: readonly string[];
 }
 
 export function omissionNotice(omitted: readonly string[]): string {
-  return `A backup omits the engines that are not durable on this node: ${omitted.join(', ')}`;
+  const engines = omitted.filter((name) => name !== CLUSTER_MAP);
+  const parts = [
+    ...(omitted.includes(CLUSTER_MAP) ? ['the cluster map, whose keys exist only in memory'] : []),
+    ...(engines.length > 0 ? [`the engines that are not durable on this node: ${engines.join(', ')}`] : []),
+  ];
+  return `A backup omits ${parts.join(', and ')}`;
 }
 
 /** @throws CoterieError COTERIE_E_BACKUP, and COTERIE_E_CLIENT_* as `connect` of the SDK */

@@ -104,6 +104,19 @@ describe('a backup', () => {
     assert.match(message, /not durable on this node: cart, web\.$/);
   });
 
+  it('names the cluster map if that has keys', async () => {
+    const keys = { 'cluster.verbose': 'on' };
+    const web = { 'runtime.services.web.service_id': '10385' };
+    await isRefused(
+      { keys: { ...keys, ...web }, rows: () => [] },
+      /the cluster map, .*, and the engines .*: web$/,
+    );
+    await isRefused({ keys: { 'clusters.verbose': 'on' }, rows: () => [] }, /has no durable state$/);
+    const warned = once(process, 'warning');
+    assert.deepEqual(await take({ keys }), WHOLE);
+    assert.match(((await warned) as [Error])[0].message, /^A backup omits the cluster map, .* in memory\.$/);
+  });
+
   it('names the cause if its file cannot be written', async () => {
     file = join(target, 'missing/file');
     await isRefused({}, /ENOENT/);

@@ -60,6 +60,13 @@ export abstract class DatabaseCommand extends DaemonCommand {
     if (this.onlyReads) this.exitIfHung(runDir);
     return ConfdbClient.connect({ runDir, map, stale: this.acceptsStale, ...(signal ? { signal } : {}) });
   }
+
+  /** Tells a person that the other nodes have not seen a change. Scripts get no output, as from corosync-cmapctl. */
+  protected noteIfLocal(key: string): void {
+    // The quorum engine passes some of its keys on to the other nodes, and statistics cannot be shared.
+    if (!process.stdout.isTTY || /^(cluster|quorum|stats)\./.test(key)) return;
+    this.log(`${key} has changed only on this node. All nodes share the keys that begin with "cluster.".`);
+  }
 }
 
 /** Waits for the answer of the database. @throws CoterieError COTERIE_E_DB_REFUSED, COTERIE_E_DB_MISSING */

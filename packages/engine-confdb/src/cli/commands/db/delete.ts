@@ -11,6 +11,7 @@ export default class DbDelete extends DatabaseCommand {
     const { key } = args;
     await using database = await this.open(flags, key);
     if (!(await explainRefusal(key, database.delete(key)))) throw missing(key);
+    this.noteIfLocal(key);
     return { key };
   }
 }

@@ -47,6 +47,7 @@ export default class DbSet extends DatabaseCommand {
         throw new CoterieError('COTERIE_E_DB_CHANGED', `${key} ${reason}: it was not changed`);
       }
     }
+    this.noteIfLocal(key);
     return { key, ...plainValue(value) };
   }
 }

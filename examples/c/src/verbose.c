@@ -2,7 +2,7 @@
 #include <corosync/cmap.h>
 #include <stdio.h>
 
-static const char *const KEY = "cluster.maintenance";
+static const char *const KEY = "cluster.verbose";
 
 static void changed(cmap_handle_t cmap, cmap_track_handle_t track, int32_t event, const char *key,
 	struct cmap_notify_value now, struct cmap_notify_value before, void *context)
