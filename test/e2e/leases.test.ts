@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LocksClient } from '@coterie/engine-locks/client';
 import { Deployment, type StartOptions } from '@coterie/test-support/members/deployment';
-import { releasedProject } from '@coterie/test-support/projects/released';
 
 const SOURCE = `
 import { defineEngine, table } from '@coterie/sdk/define';
@@ -76,18 +75,6 @@ describe('Daemons with unequal token timeouts', function () {
       await pauseThirdNode(deployment);
       assert.match(deployment.log(1), /token timeout of 5000 ms/);
     }));
-
-  it('keep their own timeouts while a node runs the previous release, and agree once it is upgraded', async () => {
-    const checkout = await releasedProject();
-    await Deployment.of('daemon', SOURCE, withToken(SHORT_MS), async (deployment) => {
-      await restart(deployment, 2, { ...withToken(SHORT_MS), checkout });
-      await restart(deployment, 3, withToken(2000));
-      await deployment.client(2).call('put', 1);
-      assert.doesNotMatch(deployment.log(1), /token timeout of 2000 ms/);
-      await restart(deployment, 2, withToken(SHORT_MS));
-      await deployment.until(() => /token timeout of 2000 ms/.test(deployment.log(2)), 'the agreement');
-    });
-  });
 });
 
 describe('Daemons with default timeouts', function () {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { OLDEST_RELEASE } from '@coterie/core/project';
 import { MapRequest } from '@coterie/engine-confdb/messages';
 import { CsError, ValueType } from '@coterie/sdk';
 import { Channel, ServiceError } from '@coterie/sdk/client';
@@ -11,15 +12,15 @@ import { oldDaemonFinding, oldDaemonNotice } from '../dist/old-daemon.js';
 describe('The release of a daemon', () => {
   const pretend = pretending();
 
-  it('is too old for the CLI from 0.1.0 to 0.1.9', () => {
-    for (const release of ['0.1.0', '0.1.9']) {
+  it('is too old for the CLI before the oldest supported one', () => {
+    for (const release of ['0.1.0', '0.1.9', '0.1.10']) {
       const { severity, what } = oldDaemonFinding(release)!;
       assert.deepEqual([severity, what.includes(` ${release},`)], ['warning', true]);
     }
   });
 
-  it('is supported from 0.1.10 on, even if its number contains an old one', () => {
-    for (const release of ['0.1.10', '0.1.11', '0.1.80', '0.2.0', '10.1.0'])
+  it('is supported from the oldest supported one on, even if its number contains an old one', () => {
+    for (const release of [OLDEST_RELEASE, '0.1.80', '0.2.0', '10.1.0'])
       assert.equal(oldDaemonFinding(release), undefined, release);
   });
 
@@ -43,6 +44,6 @@ describe('The release of a daemon', () => {
     };
     assert.match((await noticeFor('0.1.9'))!, /runs Coterie 0\.1\.9,.* upgrade the daemon/);
     assert.match((await noticeFor(undefined))!, /runs Coterie 0\.1\.0,/);
-    assert.equal(await noticeFor('0.1.10'), undefined);
+    assert.equal(await noticeFor(OLDEST_RELEASE), undefined);
   });
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { OLDEST_RELEASE } from '@coterie/core/project';
 import { value } from '@coterie/sdk';
 import { findings } from '../dist/status/findings.js';
 import { snapshot } from '../dist/status/read-snapshot.js';
@@ -23,7 +24,7 @@ describe('The releases in status', () => {
     assert.deepEqual(['0.1.10', '0.1.11'].map(countWith), [0, 1]);
   });
 
-  it('cause one warning if the daemon is older than 0.1.10, whatever the other nodes run', () => {
+  it('cause one warning if the daemon is too old, whatever the other nodes run', () => {
     const warnings = (...versions: string[]): string[] => {
       const keys = new Map(versions.map((text, i) => [`runtime.ring.versions.${i + 1}`, value.string(text)]));
       const now = snapshot(keys, { ring: '1.4', members: [1, 2], quorate: true, votes: undefined });
@@ -31,8 +32,8 @@ describe('The releases in status', () => {
         ({ what }) => /^The daemon runs Coterie ([\d.]+),/.exec(what)?.[1] ?? [],
       );
     };
-    assert.deepEqual([warnings('0.1.9', '0.1.9'), warnings('0.1.1', '0.1.10')], [['0.1.9'], ['0.1.1']]);
-    for (const release of ['0.1.10', '0.1.11', '0.1.80']) assert.deepEqual(warnings(release, '0.1.9'), []);
+    assert.deepEqual([warnings('0.1.9', '0.1.9'), warnings('0.1.1', OLDEST_RELEASE)], [['0.1.9'], ['0.1.1']]);
+    for (const release of [OLDEST_RELEASE, '0.1.80']) assert.deepEqual(warnings(release, '0.1.9'), []);
   });
 
   it('leave out absent nodes, and corosync', () => {

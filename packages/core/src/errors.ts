@@ -1,11 +1,10 @@
 import { declareErrors } from '@coterie/contract';
+import { OLDEST_RELEASE } from './oldest-release.js';
 
 export const errors = declareErrors({
   COTERIE_E_RELEASE_TOO_OLD: {
-    meaning:
-      'Another node, or the SDK that a plugin or an engine brings with it, has a release before 0.1.10. This release cannot work with it.',
-    remedy:
-      'Upgrade the node or the SDK that the message names to 0.1.10 first, one release at a time. Then continue with this release.',
+    meaning: `Another node, or the SDK that a plugin or an engine brings with it, has a release before ${OLDEST_RELEASE}. This release cannot work with it.`,
+    remedy: `Upgrade the node or the SDK that the message names to ${OLDEST_RELEASE} first, one release at a time. Then continue with this release.`,
   },
   COTERIE_E_PLUGIN_CHOICE: {
     meaning:

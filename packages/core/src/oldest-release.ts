@@ -3,7 +3,7 @@ import lt from 'semver/functions/lt.js';
 import valid from 'semver/functions/valid.js';
 
 /** The oldest release that another node, or a plugin's copy of the SDK, may have. */
-export const OLDEST_RELEASE = '0.1.10';
+export const OLDEST_RELEASE = '0.1.11';
 
 export const TOO_OLD = 'COTERIE_E_RELEASE_TOO_OLD';
 

@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
-import { hasOldSdk, isTooOld } from '../dist/oldest-release.js';
+import { previousRelease } from '@coterie/test-support/projects/releases';
+import { hasOldSdk, isTooOld, OLDEST_RELEASE } from '../dist/oldest-release.js';
 
 describe('The oldest supported release', () => {
-  it('is 0.1.10, compared by numbers and not as text', () => {
-    for (const release of ['0.0.10', '0.1.0', '0.1.9', '0.1.10-rc.1'])
+  it('is the one from which the tests upgrade', () => {
+    assert.equal(OLDEST_RELEASE, previousRelease.name);
+  });
+
+  it('is compared by numbers and not as text', () => {
+    for (const release of ['0.0.10', '0.1.0', '0.1.9', '0.1.10', `${OLDEST_RELEASE}-rc.1`])
       assert.equal(isTooOld(release), true, release);
-    for (const release of ['0.1.10', '0.1.11', '0.1.80', '0.2.0', '1.0.0'])
+    for (const release of [OLDEST_RELEASE, '0.1.80', '0.2.0', '1.0.0'])
       assert.equal(isTooOld(release), false, release);
   });
 

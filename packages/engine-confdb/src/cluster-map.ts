@@ -44,7 +44,7 @@ export class ClusterMapEngine implements Engine {
     const hasProvider = database.get('quorum.provider') !== undefined;
     this.proposals = new Proposals(cluster, stability, timers, hasProvider);
     map.connect(this.proposals);
-    // Without a quorum provider there are no epochs to show which map is newer. Members of 0.1.10 then merge
+    // Without a quorum provider there are no epochs to show which map is newer. The members then merge
     // their maps, and all members of a ring must choose the same map.
     const merging = hasProvider ? {} : { merge: newerOf };
     const state = { snapshot: () => map.snapshot(), restore: (saved: MapState) => map.restore(saved) };

@@ -68,7 +68,7 @@ export const Flag = {
 
 /**
  * The `signal` of a claim whose holder runs another program under the lock. Ending that program takes time, so the lock
- * gets a longer lock-delay. This is no {@link Flag}, because members of 0.1.10 drop a claim with a flag that they do not know.
+ * gets a longer lock-delay. This is no {@link Flag}, because members drop a claim with a flag that they do not know.
  */
 export const RUNS_PROGRAM = 0xffff_ffff_ffff_fffen;
 

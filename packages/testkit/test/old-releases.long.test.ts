@@ -13,6 +13,7 @@ import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster, type SimulatedCluster, type SimulatedNode, type SimulatedPlugin } from '@coterie/testkit';
 import { REPORT, type Report } from '../../contract/dist/replication/report.js';
 import type { NodeParts } from '../../core/dist/assembly/node.js';
+import { OLDEST_RELEASE } from '../../core/dist/oldest-release.js';
 
 const notes = defineEngine({
   name: 'notes',
@@ -20,6 +21,7 @@ const notes = defineEngine({
   commands: { add: ({ rows }, note: string) => (rows.set(rows.size, note), rows.size) },
   queries: { all: ({ rows }) => [...rows.values()] },
 });
+const NEWER = '0.1.80';
 const PLUGINS = [{ name: 'notes', plugin: notes }];
 
 /** A simulated node has no release unless it is given one. */
@@ -42,9 +44,9 @@ async function stop(c: SimulatedCluster, ...ids: NodeId[]): Promise<void> {
   assert.ok(await c.runUntil(() => ids.every((id) => c.alive(id) === undefined)));
 }
 
-describe('A node of a release before 0.1.10', () => {
+describe('A node of a release that is too old', () => {
   for (const [release, shown] of [
-    ['0.1.9', '0.1.9'],
+    ['0.1.10', '0.1.10'],
     [undefined, '0.1.0'],
   ])
     it(`stops a new node that joins its ring, and continues: ${shown}`, async () => {
@@ -56,26 +58,26 @@ describe('A node of a release before 0.1.10', () => {
       const standing = c.disk(3).read('notes_3.standing');
       assert.ok(standing);
 
-      start(c, '0.1.11', 3);
+      start(c, NEWER, 3);
       const newcomer = c.node(3);
       assert.ok(await c.runUntil(() => !newcomer.alive));
       assert.equal(newcomer.ending!.reason, 'COTERIE_E_RELEASE_TOO_OLD');
       assert.deepEqual(refusals(newcomer), [
-        `node 1 runs ${shown}, and node 2 runs ${shown}; upgrade them to 0.1.10 first`,
+        `node 1 runs ${shown}, and node 2 runs ${shown}; upgrade them to ${OLDEST_RELEASE} first`,
       ]);
       assert.deepEqual(c.disk(3).read('notes_3.standing'), standing);
       await c.use(notes, 2).add('afterwards');
       assert.deepEqual(await c.use(notes, 2).all(), ['all', 'without 3', 'afterwards']);
     });
 
-  /** Nodes 1 and 2 are new and serve. Node 3 has just started with 0.1.9, and has missed a write. */
+  /** Nodes 1 and 2 are new and serve. Node 3 has just started with 0.1.10, and has missed a write. */
   async function joinedByOldNode(): Promise<SimulatedCluster> {
     const c = cluster({ nodes: 3, plugins: PLUGINS });
-    start(c, '0.1.11', 1, 2, 3);
+    start(c, NEWER, 1, 2, 3);
     await c.use(notes, 1).add('all');
     await stop(c, 3);
     await c.use(notes, 1).add('without 3');
-    start(c, '0.1.9', 3);
+    start(c, '0.1.10', 3);
     return c;
   }
 
@@ -91,7 +93,7 @@ describe('A node of a release before 0.1.10', () => {
     }
     assert.deepEqual(members(c), ['1 2', '1 2', '3']);
     for (const id of [1, 2])
-      assert.deepEqual(refusals(c.node(id)), ['node 3 runs 0.1.9; upgrade it to 0.1.10 first']);
+      assert.deepEqual(refusals(c.node(id)), [`node 3 runs 0.1.10; upgrade it to ${OLDEST_RELEASE} first`]);
     assert.deepEqual(c.disk(3).read('notes_3.standing'), standing);
   });
 
@@ -99,18 +101,18 @@ describe('A node of a release before 0.1.10', () => {
     const c = await joinedByOldNode();
     await c.run(5000);
     await stop(c, 1, 2);
-    start(c, '0.1.11', 1);
+    start(c, NEWER, 1);
     await c.run(5000);
-    start(c, '0.1.11', 2);
+    start(c, NEWER, 2);
     assert.equal(await c.use(notes, 2).add('restarted'), 3);
     assert.deepEqual(members(c), ['1 2', '1 2', '3']);
   });
 
   it('does not stop a new node that has quorum alone', async () => {
     const c = cluster({ nodes: 2, plugins: PLUGINS, nodelist: { 1: { quorum_votes: 2 } } });
-    start(c, '0.1.11', 1);
+    start(c, NEWER, 1);
     await c.run(15_000);
-    start(c, '0.1.9', 2);
+    start(c, '0.1.10', 2);
     await c.run(5000);
     assert.deepEqual(members(c), ['1', '2']);
     assert.equal(refusals(c.node(1)).length, 1);
@@ -120,12 +122,12 @@ describe('A node of a release before 0.1.10', () => {
     ['leave', 3000],
     ['crash', 65_000],
   ] as const)
-    it(`joins once it has 0.1.10, after a ${how}`, async () => {
+    it(`joins once it has the oldest supported release, after a ${how}`, async () => {
       const c = await joinedByOldNode();
       await c.run(5000);
       c[how](3);
       assert.ok(await c.runUntil(() => c.alive(3) === undefined));
-      start(c, '0.1.10', 3);
+      start(c, OLDEST_RELEASE, 3);
       await c.settled(limit);
       assert.equal(await c.use(notes, 3).add('upgraded'), 3);
     });
@@ -153,14 +155,17 @@ describe('An engine with a bundled SDK before 0.1.9', () => {
         delete (sync as unknown as { epochs: { node: { lastEpoch?: number } } }).epochs.node.lastEpoch,
     );
     const c = cluster({ nodes: 3, plugins: (id) => (id === 3 ? old : engine()) });
-    start(c, '0.1.11', 1, 2, 3);
+    start(c, NEWER, 1, 2, 3);
     assert.equal(await c.use(notes, 3).add('served'), 1);
     await c.run(15_000);
-    assert.equal(held(c, 3), 'plain is suspended: its SDK is too old; upgrade that SDK to 0.1.10 first');
+    assert.equal(
+      held(c, 3),
+      `plain is suspended: its SDK is too old; upgrade that SDK to ${OLDEST_RELEASE} first`,
+    );
     assert.equal(held(c, 1), undefined);
   });
 
-  it('on a node of 0.1.10 makes a running ring leave that node out', async () => {
+  it('on another node makes a running ring leave that node out', async () => {
     const old = engine((sync) => {
       const connect = sync.connect!.bind(sync);
       sync.connect = (real: Cluster) => {
@@ -173,17 +178,17 @@ describe('An engine with a bundled SDK before 0.1.9', () => {
       };
     });
     const c = cluster({ nodes: 3, plugins: (id) => (id === 3 ? old : engine()) });
-    start(c, '0.1.11', 1, 2);
+    start(c, NEWER, 1, 2);
     await c.run(15_000);
     await c.use(notes, 1).add('before');
-    start(c, '0.1.10', 3);
-    // The executive of 0.1.10 refuses no report.
+    start(c, OLDEST_RELEASE, 3);
+    // Without this, node 3 would refuse its own report.
     (c.node(3).executive as unknown as { node: NodeParts }).node.engineRouter.onOutdatedReport = () =>
       undefined;
     await c.run(5000);
     assert.deepEqual(members(c), ['1 2', '1 2', '3']);
     assert.deepEqual(refusals(c.node(1)), [
-      'node 3 runs the engine plain with an old SDK; upgrade it to 0.1.10 first',
+      `node 3 runs the engine plain with an old SDK; upgrade it to ${OLDEST_RELEASE} first`,
     ]);
     assert.equal(await c.use(notes, 2).add('afterwards'), 2);
     assert.equal(held(c, 1), undefined);

@@ -5,7 +5,7 @@ import { cluster } from '@coterie/testkit';
 const REPORT = 0xfff8;
 const FLAGS_AT = 20;
 
-/** The flags that a member of 0.1.10 must find in every report, under the names that they had in 0.1.9. */
+/** The flags that a member must find in every report, under the names that they had in 0.1.9. */
 const EXPECTED = {
   catchesUp: 16384,
   countsMessages: 32768,
@@ -16,7 +16,7 @@ const EXPECTED = {
 };
 
 describe('The reports that an engine sends', () => {
-  it('all have the six flags without which a member of 0.1.10 refuses their sender', async () => {
+  it('all have the six flags without which a member refuses their sender', async () => {
     const sent: number[] = [];
 
     @ServiceEngine({ name: 'plain', service: 2001 })

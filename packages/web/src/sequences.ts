@@ -14,8 +14,6 @@ export interface Envelope {
   readonly origin: string;
   readonly sequence: number;
   readonly follows: readonly (readonly [origin: string, sequence: number, ageMs: number])[];
-  /** Without this field, a server of 0.1.10 asks no question after a gap, and reconnects all its clients. */
-  readonly answers?: true;
 }
 
 /** Operations that were missed before a message. */
@@ -46,7 +44,7 @@ export class Sequences {
     const ageOf = ({ at }: Operation): number => Math.floor(performance.now() - at);
     const known = [own, latest].filter((each) => each !== undefined);
     const follows = known.map((each) => [each.origin, each.sequence, ageOf(each)] as const);
-    return { origin, sequence: this.sent + 1, follows, answers: true };
+    return { origin, sequence: this.sent + 1, follows };
   }
 
   /** @param audience undefined unless the message is an operation */

@@ -35,7 +35,7 @@ describe('The sequence numbers of a link', () => {
       [link.origin, 1, 30],
       ['a', 1, 20],
     ];
-    assert.deepEqual(link.next(), { origin: link.origin, sequence: 3, follows, answers: true });
+    assert.deepEqual(link.next(), { origin: link.origin, sequence: 3, follows });
   });
 
   it('mark a message as a duplicate only if it or a later one was delivered', () => {

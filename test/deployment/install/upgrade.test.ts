@@ -7,7 +7,7 @@ import { CONFIGURATION, isReady, mainProcess } from './daemon.js';
 import { packageFile } from './packages.js';
 import { archiveWith, needs, System } from './system.js';
 
-/** A package with nothing but the script with which the RPM package of 0.1.10 restarts the daemon when it is replaced. */
+/** A package with nothing but the script with which an old RPM package restarts the daemon when it is replaced. */
 const FORMER_RPM = `Name: coterie
 Version: 0.0.1
 Release: 1

@@ -75,7 +75,7 @@ export const defects: readonly Defect[] = [
     code: 'COTERIE_E_SDK_DUPLICATE',
   },
   {
-    title: 'brings an SDK of a release before 0.1.10',
+    title: 'brings an SDK of a release that is too old',
     odd: {
       files: { 'node_modules/@coterie/sdk/package.json': '{ "name": "@coterie/sdk", "version": "0.1.9" }' },
     },

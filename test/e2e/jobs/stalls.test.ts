@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rotate } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES } from '@coterie/test-support/members/deployment';
-import { releasedProject } from '@coterie/test-support/projects/released';
+import { Deployment, HOSTS, NODES } from '@coterie/test-support/members/deployment';
 import { Jobs, jobsEngine, many } from './jobs.js';
 
 const patience = 120_000;
@@ -32,26 +31,6 @@ describe('a job with maxAttempts: 1', function () {
       await jobs.until('end', long);
       assert.deepEqual([jobs.events('complete').length, (await jobs.settled()).size], [4, 0]);
       assert.deepEqual(await jobs.stored(), []);
-    });
-  });
-
-  it('that onGiveUp has handled is an ordinary failure after a rollback, and handled again after the upgrade', async () => {
-    const checkout = await releasedProject();
-    await Deployment.of('member', source, { size: 1, patience }, async (deployment) => {
-      const jobs = new Jobs(deployment);
-      const [dropped] = await jobs.add(many(2, 'throws', 0));
-      assert.equal((await jobs.settled()).size, 2);
-      const restart = async (options: { checkout?: string }): Promise<void> => {
-        await deployment.stop(1);
-        deployment.start(1, options);
-        await deployment.ready(1);
-      };
-      await restart({ checkout });
-      await deployment.status(1, /has failed work/);
-      assert.equal(await deployment.coterie(1, 'action', 'drop', NAME, `${dropped}`), '');
-      await restart({});
-      assert.deepEqual([...(await jobs.settled()).keys()], ['throws 1']);
-      await deployment.status(1, /All is well\./);
     });
   });
 

@@ -52,7 +52,7 @@ describe('A command whose request the daemon does not know', function () {
   });
   after(() => rmSync(project, { recursive: true }));
 
-  it("names the daemon's release only if that is older than 0.1.10", async () => {
+  it("names the daemon's release only if that is too old", async () => {
     const runDir = path(project, 'run');
     const members = [`127.0.0.1:${await freeUdpPort()}`];
     const options = { cluster: 'old', members, runDir, engines: [impostor], thread: 'program' } as const;
@@ -66,6 +66,9 @@ describe('A command whose request the daemon does not know', function () {
     };
     assert.deepEqual(await lines(), []);
     await member.use(impostor).claim('0.1.9');
-    assert.match((await lines()).join('\n'), /^The daemon runs Coterie 0\.1\.9, .* to 0\.1\.10\.$/);
+    assert.match(
+      (await lines()).join('\n'),
+      /^The daemon runs Coterie 0\.1\.9, .* upgrade the daemon to [\d.]+$/,
+    );
   });
 });

@@ -4,7 +4,7 @@ import type { Durability } from './durability.js';
 
 /**
  * The port through which a synchroniser, such as `replicate`, communicates with the executive. A plugin may use the
- * SDK of 0.1.10, so no member of this port or of its sub-ports may be removed or renamed.
+ * SDK of an earlier release, so no member of this port or of its sub-ports may be removed or renamed.
  * `@coterie/sdk/host` exports the types of the sub-ports.
  */
 export interface Agreement {

@@ -16,7 +16,7 @@ import { Flag, has, longestList } from './report.js';
 /**
  * The rules for a ring in which a member runs the engine without epochs. That happens while a rolling restart adds or
  * removes the quorum provider or the engine's `merge`. Each member without a report votes as a quorum device does.
- * Members of 0.1.10 must reach the same decision, so nothing here may change.
+ * Members of all releases must reach the same decision, so nothing here may change.
  */
 export class MixedDecision extends EpochDecision {
   protected override get lastMembers(): readonly NodeId[] {

@@ -55,18 +55,18 @@ export const Flag = {
   tookPart: 67108864,
   /**
    * The member waits if it may have missed an epoch during a rollout. It counts only if all members have it, which is
-   * also the rule of 0.1.10. An ephemeral state never waits.
+   * part of the format. An ephemeral state never waits.
    */
   awaitsLaterEpoch: 134217728,
   /**
    * The member does not wait for a replica without the engine that has taken over a voter's id. It counts only if all
-   * members have it, which is also the rule of 0.1.10.
+   * members have it, which is part of the format.
    */
   givesUpVoters: 268435456,
 } as const;
 
 /**
- * Bits 14, 15, 17, 20, 21 and 25 of the flags, which every report sets. A node of 0.1.10 refuses the sender of a
+ * Bits 14, 15, 17, 20, 21 and 25 of the flags, which every report sets. A node refuses the sender of a
  * report that lacks one of them.
  */
 export const CURRENT_RULES = 0x232c000;
@@ -81,7 +81,7 @@ const Encoded = extended(
     /** The last configuration step of this ring's epoch that the member has saved. */
     saved: u32,
     /**
-     * Members of 0.1.10 accept no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
+     * The format has no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
      * founding reads the clock, and a ring with a member that has moved founds nothing.
      */
     wallOrFormerId: safeU64,

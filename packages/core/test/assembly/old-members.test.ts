@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
+import { OLDEST_RELEASE } from '../../dist/oldest-release.js';
 import { ManualTime } from '@coterie/test-support/manual-time';
 import { OldMembers } from '../../dist/assembly/old-members.js';
 
 describe('A node that meets a member of a release that is too old', () => {
-  const WHY = 'node 2 runs 0.1.8; upgrade it to 0.1.10 first';
+  const WHY = `node 2 runs 0.1.8; upgrade it to ${OLDEST_RELEASE} first`;
   const PARTS = ['refuse 2 60000', `gather ${WHY}`];
   const LOGGED = `log ${WHY} COTERIE_E_RELEASE_TOO_OLD`;
   let state: { view: { members: number[] }; nodes: number[]; quorateIn: number };

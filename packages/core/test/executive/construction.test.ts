@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { OLDEST_RELEASE } from '../../dist/oldest-release.js';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -77,7 +78,7 @@ describe('A node that is being constructed', () => {
   });
 
   it('leaves out an engine whose SDK is too old, and logs an error', () => {
-    const held = 'its SDK is too old; upgrade that SDK to 0.1.10 first';
+    const held = `its SDK is too old; upgrade that SDK to ${OLDEST_RELEASE} first`;
     assert.deepEqual(construct({ custodian: { node: {} } }), {
       runs: false,
       held,

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { OLDEST_RELEASE } from '../../dist/oldest-release.js';
 import { findProject } from '../../dist/plugins/installed.js';
 import { planPlugins } from '../../dist/plugins/plan.js';
 import { reportKeys, reportPlugins } from '../../dist/plugins/report.js';
@@ -224,19 +225,19 @@ describe('planPlugins', () => {
     }
   });
 
-  it('refuses a copy of the SDK before 0.1.10, whatever range the manifest declares', () => {
+  it('refuses a copy of the SDK that is too old, whatever range the manifest declares', () => {
     const withCopy = (version: string) => {
       const copy = { '/app/node_modules/counter/node_modules/@coterie/sdk/package.json': { version } };
       const files = fakeFiles(project({ counter: manifest({ sdk: '^0.1.0' }) }, copy));
-      const { problems, order } = planPlugins('/app', { ...sdk, version: '0.1.10' }, files);
+      const { problems, order } = planPlugins('/app', { ...sdk, version: '0.1.15' }, files);
       return { codes: problems.map(({ code }) => code), loaded: order.length, text: problems[0]!.message };
     };
-    assert.deepEqual(withCopy('0.1.9'), {
+    assert.deepEqual(withCopy('0.1.10'), {
       codes: ['COTERIE_E_RELEASE_TOO_OLD'],
       loaded: 0,
-      text: 'counter: it uses the SDK 0.1.9 in /app/node_modules/counter/node_modules/@coterie/sdk; upgrade that SDK to 0.1.10 first.',
+      text: `counter: it uses the SDK 0.1.10 in /app/node_modules/counter/node_modules/@coterie/sdk; upgrade that SDK to ${OLDEST_RELEASE} first.`,
     });
-    for (const version of ['0.1.10', '0.1.11', '0.1.20']) {
+    for (const version of [OLDEST_RELEASE, '0.1.80']) {
       const { codes, loaded } = withCopy(version);
       assert.deepEqual([codes, loaded], [['COTERIE_W_SDK_DUPLICATE'], 1], version);
     }

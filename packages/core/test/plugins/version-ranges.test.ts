@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { OLDEST_RELEASE } from '../../dist/oldest-release.js';
 import { checkCompatibility } from '../../dist/plugins/compatibility.js';
 import { readManifest } from '../../dist/plugins/manifest.js';
 import type { PluginPackage } from '../../dist/plugins/plugin-package.js';
@@ -72,15 +73,15 @@ describe('The compatibility of a plugin', () => {
     for (const [version, own, expected] of [
       ['1.0.0', '1.4.2', 'warning W_SDK_DUPLICATE'],
       ['1.4.2', '1.0.0', 'warning W_SDK_DUPLICATE'],
-      ['0.1.10', '0.1.11', 'warning W_SDK_DUPLICATE'],
-      ['0.1.11', '0.1.10', 'warning W_SDK_DUPLICATE'],
-      ['0.1.10', '0.2.0', 'error E_SDK_DUPLICATE'],
-      ['0.2.0', '0.1.10', 'error E_SDK_DUPLICATE'],
+      [OLDEST_RELEASE, '0.1.80', 'warning W_SDK_DUPLICATE'],
+      ['0.1.80', OLDEST_RELEASE, 'warning W_SDK_DUPLICATE'],
+      [OLDEST_RELEASE, '0.2.0', 'error E_SDK_DUPLICATE'],
+      ['0.2.0', OLDEST_RELEASE, 'error E_SDK_DUPLICATE'],
       ['2.1.0', '1.1.0', 'error E_SDK_DUPLICATE'],
       ['1.1.0', '2.1.0', 'error E_SDK_DUPLICATE'],
-      ['0.1.10', '1.1.10', 'error E_SDK_DUPLICATE'],
+      [OLDEST_RELEASE, '1.1.10', 'error E_SDK_DUPLICATE'],
       [undefined, '1.0.0', 'error E_SDK_DUPLICATE'],
-      ['0.1.9', '0.1.10', 'error E_RELEASE_TOO_OLD'],
+      ['0.1.10', OLDEST_RELEASE, 'error E_RELEASE_TOO_OLD'],
     ] as const)
       assert.deepEqual(withCopy({ version }, own), [expected], `${version} in ${own}`);
   });

@@ -8,8 +8,8 @@ const FAILURE = '!';
 const MAX_MESSAGE_CHARS = 10_000;
 
 /**
- * These travel as the kind FAILED with a field `limit`. A client of 0.1.10 would take an unknown kind for a node that is
- * unavailable.
+ * It is part of the format that these travel as the kind FAILED with a field `limit`. A client takes an unknown kind
+ * for a node that is unavailable.
  */
 const LIMITS = ['FULL', 'KEYS_FULL', 'MEMORY', 'TIME_LIMIT', 'TOO_LARGE'] as const;
 type Limit = (typeof LIMITS)[number];

@@ -7,7 +7,7 @@ const FIXED_SIZE = 49;
 const ENTRY_SIZE = 8;
 /** The flags in the byte after the entries. */
 const EXEMPT = 1;
-/** Always sent together with `EXEMPT`, as nodes of 0.1.10 expect. */
+/** It is part of the format that this is always sent together with `EXEMPT`. */
 const LACKS_VOTE = 2;
 
 export const Flag = {

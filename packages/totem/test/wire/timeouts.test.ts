@@ -18,7 +18,7 @@ function decoded(bytes: Uint8Array): CommitToken | undefined {
 
 describe('the timeouts in a commit token', () => {
   for (const addition of [{}, { failureTimeout: 3000 }, { adaptiveToken: 6400 }])
-    it(`follow the bytes of 0.1.10 for ${JSON.stringify(addition)}, and count only if they are complete`, () => {
+    it(`follow the other bytes of the token for ${JSON.stringify(addition)}, and count only if they are complete`, () => {
       const former = { ...plain, ...addition };
       const token = { ...former, timeouts: { token: 1, consensus: 2, heartbeat: 3 } };
       const bytes = encoded(token);

@@ -36,8 +36,8 @@ export function purgeDropped(batch: Batch): void {
 }
 
 /**
- * Deletes all keys of the table without parsing a row, and returns whether none is left. A node of 0.1.10 may continue
- * this work. It finds an auxiliary key through its row, an entry through its row or auxiliary key, and the mark of a
+ * Deletes all keys of the table without parsing a row, and returns whether none is left. The order is part of the format,
+ * because another release may continue this work. It finds an auxiliary key through its row, an entry through its row or auxiliary key, and the mark of a
  * duplicate through an entry. So each key is deleted before the one through which it is found.
  */
 function deleteOldRows(batch: Batch, { name, indexes, derived = [] }: CatalogTable): boolean {
