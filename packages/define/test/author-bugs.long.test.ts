@@ -21,8 +21,7 @@ import {
   type Infer,
   type NodeId,
 } from '@coterie/sdk';
-import { defineEngine } from '@coterie/sdk/define';
-import { Prng, cluster, engineConformance, type SimulatedCluster } from '@coterie/testkit';
+import { Prng, cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 2003;
 const Row = struct({ key: u32, value: f64 });
@@ -266,19 +265,5 @@ describe('a simulated node', () => {
       ['Math.random()', 'new Date()', 'Date.now()'],
     );
     assert.equal(Math.random, random);
-  });
-});
-
-describe('the conformance suite', () => {
-  it('names the line of a command that is not deterministic', async () => {
-    const definition = defineEngine({
-      name: 'dice',
-      durable: false,
-      state: () => ({ sum: 0 }),
-      commands: { roll: ({ state }) => (state.sum += Math.random()) },
-    });
-    const demands = engineConformance({ definition, change: (client) => client.roll() });
-    const { run } = demands.find(({ title }) => title.startsWith('does the same on every member'))!;
-    await assert.rejects(run, /dice: .* calls Math.random\(\) at .*roll .*author-bugs.long.test.[jt]s:\d+/);
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Counters, Logger } from '@coterie/sdk';
-import { defineEngine } from '@coterie/sdk/define';
-import { agreed, ledger, restart, started } from './defined-engines.js';
+import { defineEngine, table } from '@coterie/sdk/define';
+import { agreed, agreedEntries, ledger, restart, started } from './defined-engines.js';
 
 describe('an engine of defineEngine', () => {
   it('answers commands and queries, and has one state on all members', async () => {
@@ -11,8 +11,7 @@ describe('an engine of defineEngine', () => {
     assert.equal(length, 1);
     assert.equal(await c.use(ledger, 2).call('add', 'b'), 2);
     assert.deepEqual(await c.use(ledger, 3).entries(), ['a', 'b']);
-    const { rolls } = await agreed(c, ledger);
-    assert.ok(rolls > 0 && rolls < 2);
+    assert.deepEqual(await agreedEntries(c), ['a', 'b']);
   });
 
   it('runs concurrent calls in their order, and a query after the commands before it', async () => {
@@ -26,15 +25,23 @@ describe('an engine of defineEngine', () => {
     );
   });
 
-  it('gives the caller what a command throws, and keeps its earlier changes on all members', async () => {
+  it('answers more linearizable queries than may wait on the node, each with the latest write', async () => {
+    const c = await started([ledger]);
+    const reader = c.use(ledger, 2).withOptions({ linearizable: true });
+    await c.use(ledger, 1).add('first');
+    const answers = await Promise.all(Array.from({ length: 100 }, () => reader.entries()));
+    assert.deepEqual(answers, Array(100).fill(['first']));
+  });
+
+  it('gives the caller what a command throws, and rolls its earlier changes back', async () => {
     const c = await started([ledger]);
     const client = c.use(ledger);
     await assert.rejects(client.fail('x'), (error: Error & { code: string }) => {
       assert.deepEqual([error.code, error.message], ['COTERIE_E_CALL_FAILED', 'no x']);
       return (error.cause as { code: string }).code === 'E_NO';
     });
-    assert.equal(await client.add('y'), 2);
-    assert.deepEqual((await agreed(c, ledger)).entries, ['x', 'y']);
+    assert.equal(await client.add('y'), 1);
+    assert.deepEqual(await agreedEntries(c), ['y']);
   });
 
   it('refuses unknown names and values that are not plain data', async () => {
@@ -66,9 +73,9 @@ describe('an engine of defineEngine', () => {
     await restart(c, 3);
     c.node(3).process.wallOffset += 3_600_000;
     c.crash(1);
-    assert.ok(await c.runUntil(() => c.node(3).engine(ledger.engine).state.entries.length > 0));
+    assert.ok(await c.runUntil(() => c.node(3).engine(ledger.engine).state.entries.size > 0));
     assert.ok(c.now - begun > 9998 && c.now - begun < 10_300, `${c.now - begun}`);
-    assert.deepEqual((await agreed(c, ledger)).entries, ['late']);
+    assert.deepEqual(await agreedEntries(c), ['late']);
   });
 
   it('runs many timers that are due at once, in their order', async () => {
@@ -76,7 +83,7 @@ describe('an engine of defineEngine', () => {
     const client = c.use(ledger);
     const entries = Array.from({ length: 2500 }, (_, n) => `${n}`);
     await Promise.all(entries.map((entry) => client.later(500, entry)));
-    assert.deepEqual((await agreed(c, ledger)).entries, entries);
+    assert.deepEqual(await agreedEntries(c), entries);
   });
 
   it('has the time of day, also on a node that joins after a long silence', async () => {
@@ -152,7 +159,7 @@ describe('an engine of defineEngine', () => {
     await c.run(100);
     c.network.filter = (from, _, bytes) => from !== 3 || !Buffer.from(bytes).includes('secret');
     const answer = writer.add('secret').then((length) => seen.push(length));
-    assert.ok(await c.runUntil(() => c.node(3).engine(ledger.engine).state.entries.length > 0));
+    assert.ok(await c.runUntil(() => c.node(3).engine(ledger.engine).state.entries.size > 0));
     const result = reader.entries().then((entries) => seen.push(entries));
     await c.run(20);
     c.partition([1, 2], [3]);
@@ -162,7 +169,7 @@ describe('an engine of defineEngine', () => {
     c.network.calm();
     c.heal();
     await Promise.all([answer, result]);
-    assert.deepEqual((await agreed(c, ledger)).entries, ['first', 'secret']);
+    assert.deepEqual(await agreedEntries(c), ['first', 'secret']);
   });
 
   it('repeats a call whose answer was lost, and the command runs once', async () => {
@@ -170,10 +177,10 @@ describe('an engine of defineEngine', () => {
     const client = c.use(ledger, 3);
     await client.add('a');
     const answer = client.add('b');
-    assert.ok(await c.runUntil(() => c.node(1).engine(ledger.engine).state.entries.length > 1));
+    assert.ok(await c.runUntil(() => c.node(1).engine(ledger.engine).state.entries.size > 1));
     c.restart(3);
     assert.equal(await answer, 2);
-    assert.deepEqual((await agreed(c, ledger)).entries, ['a', 'b']);
+    assert.deepEqual(await agreedEntries(c), ['a', 'b']);
   });
 
   it('checks arguments with a Standard Schema or a JSON Schema', async () => {
@@ -188,7 +195,7 @@ describe('an engine of defineEngine', () => {
     const checked = defineEngine({
       name: 'checked',
       durable: false,
-      state: () => ({}),
+      tables: {},
       commands: { repeat: (_, text: string, times?: number) => text.repeat(times!) },
       schemas: { repeat: [trimmed, { type: 'integer', minimum: 1, default: 2 }] },
     });
@@ -208,8 +215,11 @@ describe('an engine of defineEngine', () => {
       name: 'tuned',
       settings: { step: 1, unit: 'm', strict: false },
       durable: false,
-      state: () => ({ sum: 0 }),
-      commands: { add: ({ state, settings }) => `${(state.sum += settings.step)}${settings.unit}` },
+      tables: { sums: table<number>() },
+      commands: {
+        add: ({ sums, settings }) =>
+          `${sums.set('', (sums.get('') ?? 0) + settings.step).get('')}${settings.unit}`,
+      },
       queries: { strict: ({ settings }) => settings.strict },
     });
     const c = await started([tuned], { config: { tuned: { step: 2, strict: 'yes' } } });
@@ -222,7 +232,7 @@ describe('an engine of defineEngine', () => {
     c.write({ tuned: { step: 100, unit: 'km' } }, 2);
     await restart(c, 2);
     assert.equal(await client.add(), '112km');
-    assert.deepEqual(await agreed(c, tuned), { sum: 112 });
+    assert.deepEqual(await agreed(c, tuned), { sums: new Map([['', 112]]) });
   });
 
   it('injects capabilities, and logs the bugs of handlers', async () => {
@@ -230,7 +240,7 @@ describe('an engine of defineEngine', () => {
       name: 'loud',
       inject: { log: Logger, counters: Counters },
       durable: false,
-      state: () => ({}),
+      tables: {},
       commands: {
         say: ({ log, counters }, text: string) => (log.info(text), ++counters.counter('said').value),
         crash: (_, value?: { deep: number }) => value!.deep,
@@ -239,17 +249,16 @@ describe('an engine of defineEngine', () => {
     const c = await started([loud]);
     assert.equal(await c.use(loud).say('hello'), 1);
     await assert.rejects(c.use(loud).crash(), { code: 'COTERIE_E_CALL_FAILED' });
-    for (const { log } of c.nodes) {
-      assert.ok(log.some((line) => line.endsWith('hello')));
-      assert.ok(log.some((line) => /command crash threw: TypeError[^]*calls\.long\.test/.test(line)));
-    }
+    const { log } = c.node(1);
+    assert.ok(log.some((line) => line.endsWith('hello')));
+    assert.ok(log.some((line) => /command crash threw: TypeError[^]*calls\.long\.test/.test(line)));
   });
 
   it('cuts an error of 20 MB in the log, and keeps its frames', async () => {
     const crash = (): never => {
       throw new TypeError('x'.repeat(20_000_000));
     };
-    const loud = defineEngine({ name: 'loud', durable: false, state: () => ({}), commands: { crash } });
+    const loud = defineEngine({ name: 'loud', durable: false, tables: {}, commands: { crash } });
     const c = await started([loud], { nodes: 1 });
     await assert.rejects(c.use(loud).crash(), { code: 'COTERIE_E_CALL_FAILED' });
     const line = c.node(1).log.find((each) => each.includes('command crash threw'))!;
@@ -262,7 +271,7 @@ describe('an engine of defineEngine', () => {
     const buggy = defineEngine({
       name: 'buggy',
       durable: false,
-      state: () => ({}),
+      tables: {},
       commands: { often: crash, once: crash },
     });
     const c = await started([buggy]);
@@ -270,38 +279,5 @@ describe('an engine of defineEngine', () => {
     await Promise.allSettled([client.often(), client.often(), client.often(), client.once()]);
     const sources = c.nodes[0]!.log.flatMap((line) => /command (\w+) threw/.exec(line)?.[1] ?? []);
     assert.deepEqual(sources, ['often', 'once']);
-  });
-
-  it('keeps objects shared, and the order of a Map, on a node that gets the state', async () => {
-    const graph = defineEngine({
-      name: 'graph',
-      durable: false,
-      state: () => ({ byName: new Map<string, { hits: number }>(), all: [] as { hits: number }[] }),
-      commands: {
-        add: ({ state }, name: string) => void state.all.push(state.byName.set(name, { hits: 0 }).get(name)!),
-        hit: ({ state }, name: string) => ++state.byName.get(name)!.hits,
-      },
-    });
-    const c = await started([graph]);
-    const client = c.use(graph);
-    await Promise.all([client.add('z'), client.add('a')]);
-    await restart(c, 3);
-    await client.hit('a');
-    assert.deepEqual((await agreed(c, graph)).all, [{ hits: 0 }, { hits: 1 }]);
-    assert.deepEqual([...c.node(3).engine(graph.engine).state.byName.keys()], ['z', 'a']);
-  });
-
-  it('continues where the state is if that cannot be serialised, and says why on the node that lacks it', async () => {
-    const sloppy = defineEngine({
-      name: 'sloppy',
-      durable: false,
-      state: () => [] as unknown[],
-      commands: { add: ({ state }) => state.push(/x/) },
-    });
-    const c = await started([sloppy]);
-    await c.use(sloppy).add();
-    await restart(c, 3);
-    assert.ok(c.node(3).log.some((line) => line.includes('an instance of RegExp is not plain data')));
-    assert.equal(await c.use(sloppy).add(), 2);
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { defineEngine as currentDefineEngine, table } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
 
 export const SECOND = 1000;
@@ -7,34 +7,19 @@ export const MINUTE = 60 * SECOND;
 export const HOUR = 60 * MINUTE;
 export const DAY = 24 * HOUR;
 
-/** The same service in both forms. It notes which timers have fired. */
-export function remindersOf(defineEngine = currentDefineEngine) {
-  const withTables = defineEngine({
-    name: 'reminders',
-    durable: true,
-    tables: { notes: table<true>(), counts: table<number>() },
-    internal: { fire: ({ notes }, name: string) => void notes.set(name, true) },
-    commands: {
-      remind: ({ after }, milliseconds: number, name: string) => after(milliseconds, 'fire', name),
-      time: ({ now }) => now,
-      count: ({ counts }) => counts.set('', (counts.get('') ?? 0) + 1).get('')!,
-    },
-    queries: { fired: ({ notes }) => Array.from(notes, ([name]) => name) },
-  });
-  const withState = defineEngine({
-    name: 'reminders',
-    durable: true,
-    state: () => ({ notes: [] as string[], count: 0 }),
-    commands: {
-      fire: ({ state }, name: string) => void state.notes.push(name),
-      remind: ({ after }, milliseconds: number, name: string) => after(milliseconds, 'fire', name),
-      time: ({ now }) => now,
-      count: ({ state }) => ++state.count,
-    },
-    queries: { fired: ({ state }) => state.notes },
-  });
-  return { tables: withTables, 'a state': withState as unknown as typeof withTables };
-}
+/** Notes which timers have fired. */
+export const reminders = defineEngine({
+  name: 'reminders',
+  durable: true,
+  tables: { notes: table<true>(), counts: table<number>() },
+  internal: { fire: ({ notes }, name: string) => void notes.set(name, true) },
+  commands: {
+    remind: ({ after }, milliseconds: number, name: string) => after(milliseconds, 'fire', name),
+    time: ({ now }) => now,
+    count: ({ counts }) => counts.set('', (counts.get('') ?? 0) + 1).get('')!,
+  },
+  queries: { fired: ({ notes }) => Array.from(notes, ([name]) => name) },
+});
 
 /** Starts the nodes in `up`, or all. `errors` has the error of each clock, from node 1 on. */
 export async function startedWithClocks(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { defineEngine, event, type EngineDefinition } from '@coterie/sdk/define';
+import { defineEngine, event, table, type EngineDefinition } from '@coterie/sdk/define';
 import { cluster, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
 
 /** Notes everything that happens to it, so that a call that runs twice, or out of its order, shows. */
@@ -7,30 +7,30 @@ export function ledgerOf(durable: boolean) {
   return defineEngine({
     name: 'ledger',
     durable,
-    state: () => ({ entries: [] as string[], present: new Set<string>(), rolls: 0 }),
+    tables: { entries: table<string, number>(), present: table<true>() },
     events: { added: event<string>(), left: event() },
+    internal: { fire: ({ entries }, entry: string) => void entries.set(entries.size, entry) },
     commands: {
-      add({ state, emit, random }, entry: string) {
-        state.rolls += random();
+      add({ entries, emit }, entry: string) {
         emit('added', entry);
-        return state.entries.push(entry);
+        return entries.set(entries.size, entry).size;
       },
-      later: ({ after }, milliseconds: number, entry: string) => after(milliseconds, 'add', entry),
+      later: ({ after }, milliseconds: number, entry: string) => after(milliseconds, 'fire', entry),
       never: ({ cancel }, timer: number) => cancel(timer),
-      fail({ state }, entry: string) {
-        state.entries.push(entry);
+      fail({ entries }, entry: string) {
+        entries.set(entries.size, entry);
         throw Object.assign(new Error(`no ${entry}`), { code: 'E_NO' });
       },
-      enter: ({ state, caller }) => void state.present.add(caller),
+      enter: ({ present, caller }) => void present.set(caller, true),
       time: ({ now }) => now,
       echo: (_, value: unknown) => value,
     },
     queries: {
-      entries: ({ state }) => state.entries,
-      present: ({ state }) => state.present.size,
+      entries: ({ entries }) => [...entries.values()],
+      present: ({ present }) => present.size,
     },
-    gone({ state, caller, emit }) {
-      if (state.present.delete(caller)) emit('left');
+    gone({ present, caller, emit }) {
+      if (present.delete(caller)) emit('left');
     },
   });
 }
@@ -54,6 +54,11 @@ export async function agreed<S>(c: SimulatedCluster, { engine }: EngineDefinitio
   const [first, ...others] = c.nodes.map((node) => node.engine(engine).state);
   for (const other of others) assert.deepEqual(other, first);
   return first!;
+}
+
+/** The entries of a ledger that all nodes have, once they are at rest. */
+export async function agreedEntries(c: SimulatedCluster, engine = ledger): Promise<string[]> {
+  return [...(await agreed(c, engine)).entries.values()];
 }
 
 export async function restart(c: SimulatedCluster, id: number): Promise<void> {

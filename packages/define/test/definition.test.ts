@@ -56,17 +56,17 @@ describe('defineEngine', () => {
       name: 'typed',
       settings: { limit: 1 },
       durable: false,
-      state: () => ({ count: 0 }),
+      tables: { counts: table<number>() },
       events: { counted: event<number>() },
       commands: {
-        add({ state, after, emit, settings }, amount: number, twice = false) {
+        add({ counts, after, emit, settings }, amount: number, twice = false) {
           // @ts-expect-error there is no such command
           after(1, 'subtract');
           // @ts-expect-error the event carries a number
           emit('counted', 'one');
           // @ts-expect-error there is no such setting
           void settings.other;
-          return (state.count += twice ? 2 * amount : amount) > settings.limit;
+          return (counts.get('') ?? 0) + (twice ? 2 * amount : amount) > settings.limit;
         },
       },
     });

@@ -6,7 +6,7 @@ import type { SimulatedCluster } from '@coterie/testkit';
 import type { DefinedEngine } from '../dist/ring/engine.js';
 import { Queries } from '../dist/ring/queries.js';
 import { Attach, RequestId, sessionEnded, type Step } from '../dist/wire/index.js';
-import { ledger, logged, started } from './defined-engines.js';
+import { logged, started } from './defined-engines.js';
 import { watching } from './desk.js';
 
 const DISK_MS = 500;
@@ -67,16 +67,12 @@ describe('A step that a node receives', () => {
     assert.deepEqual(told, []);
   });
 
-  it('reruns the live queries of new settings, and the live queries of a state', async () => {
-    const c = await started([notes, ledger]);
+  it('reruns the live queries of new settings', async () => {
+    const c = await started([notes]);
     const title = watching(c, c.use(notes, 2).title.watch());
-    const entries = watching(c, c.use(ledger, 2).entries.watch());
     await title('first');
-    await entries([]);
     c.reload({ notes: { title: 'second' } });
-    await c.use(ledger, 1).add('a');
     await title('second');
-    await entries(['a']);
   });
 
   it('counts as a barrier only on the node that has sent it for a linearizable query', async () => {

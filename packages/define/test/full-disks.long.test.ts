@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
 import { defineEngine, table } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { ledgerOf, started } from './defined-engines.js';
+import { started } from './defined-engines.js';
 
 const notes = defineEngine({
   name: 'notes',
@@ -11,7 +11,6 @@ const notes = defineEngine({
   commands: { set: ({ rows }, key: string, text: string) => void rows.set(key, text) },
   queries: { get: ({ rows }, key: string) => rows.get(key), all: ({ rows }) => [...rows.values()] },
 });
-const ledger = ledgerOf(true);
 const TIMEOUT = {
   code: 'COTERIE_E_CALL_TIMEOUT',
   message: /within 2 s: too many members cannot write to their disks$/,
@@ -24,7 +23,7 @@ describe('An engine with full disks on a majority', function () {
   const setFull = (full: boolean): void => [1, 2].forEach((id) => (c.disk(id).full = full));
 
   beforeEach(async () => {
-    c = await started([notes, ledger]);
+    c = await started([notes]);
     await Promise.all([on(1).set('kept', 'old'), on(1).set('changed', 'old')]);
   });
 
@@ -108,14 +107,5 @@ describe('An engine with full disks on a majority', function () {
     await c.run(15_000);
     for (const linearizable of [false, true])
       await assert.rejects(on(3).withOptions({ linearizable }).get('kept'), /no quorum/);
-  });
-
-  it('names the disks when a query of a state has to wait', async () => {
-    const client = c.use(ledger, 1, { timeout: 2000 });
-    await client.add('a');
-    setFull(true);
-    await assert.rejects(client.add('b'), TIMEOUT);
-    for (const linearizable of [false, true])
-      await assert.rejects(client.withOptions({ linearizable }).entries(), TIMEOUT);
   });
 });

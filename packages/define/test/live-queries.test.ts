@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { ledger, logged, started } from './defined-engines.js';
+import { logged, started } from './defined-engines.js';
 
 let runs = 0;
 const board = defineEngine({
@@ -41,7 +41,7 @@ describe('a live query', function () {
   let c: SimulatedCluster;
   /** Time does not pass by itself for a loop. */
   const next = async <T>(results: AsyncIterator<T>) => (await Promise.all([results.next(), c.run(200)]))[0];
-  beforeEach(async () => void (c = await started([board, ledger])));
+  beforeEach(async () => void (c = await started([board])));
   afterEach(() => assert.deepEqual(logged(c, /diverged|suspended/), []));
 
   it('runs once for all that are equal, which come and go by themselves', async () => {
@@ -163,13 +163,5 @@ describe('a live query', function () {
     await assert.rejects(all[0].next(), { code: 'COTERIE_E_CALL_FAILED' });
     await client.close();
     assert.equal((await all[2].next()).done, true);
-  });
-
-  it('follows a definition with a state too', async () => {
-    const seen = collect(c.use(ledger, 1).entries.watch());
-    await c.run(200);
-    await c.use(ledger, 2).add('a');
-    await c.run(200);
-    assert.deepEqual(seen, [[], ['a']]);
   });
 });

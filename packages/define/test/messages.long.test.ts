@@ -39,28 +39,16 @@ describe('A command that uses the cluster map', () => {
     inspect: ({ map }: { map: ClusterMap }) => 'set' in map,
   };
   const queries = { writeInQuery: commands.write };
-  const withTables = defineEngine({ name: 'modes', inject, tables: {}, commands, queries });
-  const withState = defineEngine({
-    name: 'modes',
-    inject,
-    durable: false,
-    state: () => ({}),
-    commands,
-    queries,
-  });
+  const engine = defineEngine({ name: 'modes', inject, tables: {}, commands, queries });
 
-  for (const [kind, engine] of [
-    ['tables', withTables],
-    ['a state', withState],
-  ] as const)
-    it(`may read it, and fails without a change if it writes to it, with ${kind}`, async () => {
-      const c = await started([engine], { nodes: 2 });
-      const client = c.use(engine as typeof withTables);
-      assert.deepEqual([await client.read(), await client.inspect()], [undefined, true]);
-      const refusal = { code: 'COTERIE_E_CALL_FAILED', message: /cannot call map\.set, .* to an action/ };
-      await assert.rejects(client.write(), refusal);
-      await assert.rejects(client.writeInQuery(), refusal);
-      await c.run(1000);
-      assert.equal(await client.read(), undefined);
-    });
+  it('may read it, and fails without a change if it writes to it', async () => {
+    const c = await started([engine], { nodes: 2 });
+    const client = c.use(engine);
+    assert.deepEqual([await client.read(), await client.inspect()], [undefined, true]);
+    const refusal = { code: 'COTERIE_E_CALL_FAILED', message: /cannot call map\.set, .* to an action/ };
+    await assert.rejects(client.write(), refusal);
+    await assert.rejects(client.writeInQuery(), refusal);
+    await c.run(1000);
+    assert.equal(await client.read(), undefined);
+  });
 });

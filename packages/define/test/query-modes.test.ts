@@ -18,7 +18,7 @@ import {
   withIdentity,
 } from '../dist/wire/index.js';
 import { Control } from '../dist/workers/queries/control.js';
-import { ledger, ledgerOf, started } from './defined-engines.js';
+import { started } from './defined-engines.js';
 
 const DISK_MS = 500;
 const GET = 'j["get"]';
@@ -32,8 +32,8 @@ const notes = defineEngine({
 });
 
 /** A program that sends single requests, and describes the events that it receives. */
-function programOn(c: SimulatedCluster, service = notes.service) {
-  const client = c.node(2).connect(service);
+function programOn(c: SimulatedCluster) {
+  const client = c.node(2).connect(notes.service);
   const events: string[] = [];
   client.onFrame = ({ id, body }) => {
     if (id === EventId.deferred) return void events.push('deferred');
@@ -87,14 +87,6 @@ describe('A node with a write that is not safe yet', () => {
       ['deferred', ''],
     ];
     assert.deepEqual(await eventsOf(c, programs), [waits, ['old', ''], defers, waits, waits, defers]);
-  });
-
-  it('never defers the query of a state', async () => {
-    const durable = ledgerOf(true);
-    const c = await started([durable]);
-    await slowly(c, c.use(durable).add);
-    const request = { call: 'j["present"]', linearizable: true, onUnsafe: 'defer' } as const;
-    assert.deepEqual(await eventsOf(c, [programOn(c, durable.service).query(request)]), [['', 'other']]);
   });
 
   it('lets a fence pass only once the write is safe', async () => {
@@ -151,30 +143,27 @@ describe('A node that was paused', () => {
   afterEach(() => mock.reset());
 
   it('gives an old answer only to a stale query, and no lease to a program that reads its memory', async () => {
-    const c = await started([notes, ledger]);
+    const c = await started([notes]);
     await c.use(notes).put('old');
-    await c.use(ledger).add('old');
     const publications = mock.method(Control.prototype, 'publish').mock;
-    const [ordinary, stale, sharing] = [
-      programOn(c, ledger.service),
-      programOn(c, ledger.service),
-      c.node(2).connect(notes.service),
-    ];
-    sharing.request(RequestId.share, Share, { channel: 'paused-node' });
+    c.node(2).connect(notes.service).request(RequestId.share, Share, { channel: 'paused-node' });
     await c.run(100);
     const lease = publications.calls.at(-1)!.arguments[1]!;
     assert.ok(lease() > 0);
     c.node(2).process.pause(20_000);
-    stale.query({ call: 'j["entries"]', onUnsafe: 'ignore' });
-    ordinary.query({ call: 'j["entries"]' });
     await c.run(10_000);
-    await c.use(ledger).add('new');
+    await c.use(notes).put('new');
     assert.equal(lease(), 0);
+    // A real node may read these requests before it learns of the new ring, but a simulated one never does.
+    const engine = c.node(2).engine(notes.engine) as DefinedEngine;
+    const toldOld: number[] = [];
+    const dispatch = (_id: number, _codec: unknown, { query, outcome }: QueryResult): boolean =>
+      JSON.stringify(outcome).includes('old') && toldOld.push(query) > 0;
+    const client = { readOnly: false, dispatch } as unknown as Client;
+    engine.query({ query: 1, call: GET, linearizable: false, onUnsafe: 'ignore' }, client);
+    engine.query({ query: 2, call: GET, linearizable: false }, client);
     await c.run(15_000);
-    c.leave(2);
-    await c.runUntil(() => c.alive(2) === undefined);
-    assert.ok(!ordinary.events.includes('old'));
-    assert.deepEqual(stale.events, ['old']);
+    assert.deepEqual(toldOld, [1]);
   });
 });
 

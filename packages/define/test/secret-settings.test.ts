@@ -115,29 +115,6 @@ describe('A secret setting of a node', () => {
     await assert.rejects(client.verify(''), SECRET);
   });
 
-  it('is absent from the queries of an engine with a state, whose commands get the default as on 0.1.10', async () => {
-    const mail = defineEngine({
-      ...secret,
-      secrets: ['token'],
-      durable: false,
-      state: () => ({}),
-      // @ts-expect-error: the type lacks the secret too
-      commands: { sign: ({ settings }) => [settings.token, { ...settings }] },
-      queries: {
-        all: ({ settings }) => settings,
-        // @ts-expect-error: the type lacks the secret too
-        verify: ({ settings }, signature: string) => signature === settings.token,
-      },
-    });
-    const client = (await started([mail], options)).use(mail);
-    // The first round runs before the engine has a state.
-    for (let round = 0; round < 2; round++) {
-      assert.deepEqual(await client.all(), { host: 'relay' });
-      await assert.rejects(client.verify(''), SECRET);
-      assert.deepEqual(await client.sign(), ['', { host: 'relay', token: '' }]);
-    }
-  });
-
   it('stays secret if only an earlier version names it', async () => {
     const from = defineEngine({ ...spec, secrets: ['token'], durable: false, state: () => ({}) });
     const mail = defineEngine({

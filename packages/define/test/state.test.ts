@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { defineEngine } from '@coterie/sdk/define';
-import { agreed, deployed, ledger, logged, restart, schemaOf, started } from './defined-engines.js';
+import { agreed, deployed, logged, restart, schemaOf, started } from './defined-engines.js';
 
 const hotelOf = (longest: number) =>
   defineEngine({
@@ -35,14 +35,6 @@ describe('a definition with a state', function () {
     for (const { id } of c.nodes) c.crash(id);
     c.start();
     assert.equal(await client.book('bob', 1), true);
-  });
-
-  it('answers more linearizable queries than may wait on the node, each with the latest write', async () => {
-    const c = await started([ledger]);
-    const reader = c.use(ledger, 2).withOptions({ linearizable: true });
-    await c.use(ledger, 1).add('first');
-    const answers = await Promise.all(Array.from({ length: 100 }, () => reader.entries()));
-    assert.deepEqual(answers, Array(100).fill(['first']));
   });
 
   it('runs a schema once, for all members and replays', async () => {

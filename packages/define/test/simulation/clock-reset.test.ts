@@ -9,7 +9,7 @@ import {
   MINUTE,
   SECOND,
   assertNear,
-  remindersOf,
+  reminders as engine,
   restartAll,
   setClocks,
   startedWithClocks,
@@ -57,111 +57,110 @@ async function gauges({ name }: EngineDescription, node = 1): Promise<Record<str
   );
 }
 
-for (const [form, engine] of Object.entries(remindersOf()))
-  describe(`an operator and the time of an engine with ${form}`, function () {
-    this.timeout(120_000);
+describe('an operator and the time of an engine', function () {
+  this.timeout(120_000);
 
-    /** The engine is a month ahead of clocks that are right. Returns when the timer "soon" is due. */
-    async function ahead(): Promise<number> {
-      c = await startedWithClocks([engine], ALL_AHEAD);
-      await c.use(engine).remind(7 * DAY, 'week');
-      await c.use(engine).remind(MINUTE, 'soon');
-      const due = c.now + MINUTE;
-      setClocks(c, ALL_RIGHT);
-      await c.run(NOTICED);
-      return due;
-    }
+  /** The engine is a month ahead of clocks that are right. Returns when the timer "soon" is due. */
+  async function ahead(): Promise<number> {
+    c = await startedWithClocks([engine], ALL_AHEAD);
+    await c.use(engine).remind(7 * DAY, 'week');
+    await c.use(engine).remind(MINUTE, 'soon');
+    const due = c.now + MINUTE;
+    setClocks(c, ALL_RIGHT);
+    await c.run(NOTICED);
+    return due;
+  }
 
-    async function assertMended(due: number, tolerance = SECOND): Promise<void> {
-      await agreed(c, engine);
-      for (const { id } of c.nodes) assertNear(await c.use(engine, id).time(), c.wall);
-      await c.run(due - c.now - 200);
-      assert.deepEqual(await c.use(engine).fired(), []);
-      await c.run(200 + tolerance);
-      assert.deepEqual(await c.use(engine).fired(), ['soon']);
-      assert.deepEqual([await gauges(engine), logged(c, /has diverged|is suspended/)], [{}, []]);
-    }
+  async function assertMended(due: number, tolerance = SECOND): Promise<void> {
+    await agreed(c, engine);
+    for (const { id } of c.nodes) assertNear(await c.use(engine, id).time(), c.wall);
+    await c.run(due - c.now - 200);
+    assert.deepEqual(await c.use(engine).fired(), []);
+    await c.run(200 + tolerance);
+    assert.deepEqual(await c.use(engine).fired(), ['soon']);
+    assert.deepEqual([await gauges(engine), logged(c, /has diverged|is suspended/)], [{}, []]);
+  }
 
-    it('sees which clock is wrong, and by how much, until it is right', async () => {
-      c = await startedWithClocks([engine], [MONTH, 0, 0]);
-      for (const id of c.ids) assert.deepEqual(await gauges(engine, id), { 'node.1.ahead_ms': 30 });
-      assert.deepEqual(logged(c, /the clock of node 1 is 2592000 s ahead/), [1, 2, 3]);
-      setClocks(c, [0, 0, -DAY]);
-      assert.deepEqual(await gauges(engine), { 'node.3.behind_ms': 1 });
-      setClocks(c, ALL_RIGHT);
-      assert.deepEqual(await gauges(engine), {});
-    });
-
-    it('resets it after all clocks were ahead, and it stays right over a restart', async () => {
-      const due = await ahead();
-      assert.deepEqual(await gauges(engine), { 'engine.ahead_ms': 30 });
-      await reset(engine);
-      await restartAll(c, ALL_RIGHT);
-      await assertMended(due);
-    });
-
-    it('resets it under load, twice at once, and no step in flight brings the old time back', async () => {
-      const due = await ahead();
-      let calling = true;
-      const counts = c.ids.map(async (id) => {
-        const client = c.use(engine, id);
-        const seen: number[] = [];
-        while (calling) seen.push(...(await Promise.all([client.count(), client.count()])));
-        return seen;
-      });
-      for (const id of c.ids) c.node(id).connect(engine.service).request(RequestId.resetClock, f64, -MONTH);
-      await c.run(200);
-      calling = false;
-      const all = (await Promise.all(counts)).flat().sort((a, b) => a - b);
-      assert.deepEqual(
-        all,
-        all.map((_, at) => at + 1),
-      );
-      await assertMended(due);
-    });
-
-    it('does not get the old time back from a node that was cut off during the reset', async () => {
-      const due = await ahead();
-      c.partition([1, 2], [3]);
-      await c.settled();
-      await c.run(NOTICED);
-      await reset(engine);
-      // Then only node 3 has a running clock.
-      for (const id of [1, 2]) c.crash(id);
-      c.heal();
-      c.start(1, 2);
-      await assertMended(due);
-    });
-
-    it('mends a backup that is ahead', async () => {
-      const due = await ahead();
-      const backup = c.node(1).backup()!;
-      for (const id of c.ids) {
-        c.crash(id);
-        c.disk(id).restore(backup);
-      }
-      await restartAll(c, ALL_RIGHT);
-      await c.run(NOTICED);
-      await reset(engine, 2);
-      // The time from the last write to the restore does not count.
-      await assertMended(due, 10 * SECOND);
-    });
-
-    it('is refused while the clocks disagree, without quorum, and for another shift than it has seen', async () => {
-      await ahead();
-      const refusal = async (byMs: number) => (await ask(engine, 1, RequestId.resetClock, f64, byMs)).error;
-      for (const byMs of [-DAY, 0, NaN, -Infinity]) assert.equal(await refusal(byMs), CsError.BAD_OPERATION);
-      setClocks(c, [0, HOUR, 2 * HOUR]);
-      await c.run(NOTICED);
-      assert.deepEqual((await report(engine)).reset, { refusal: 'the clocks of the nodes disagree' });
-      assert.equal(await refusal(-MONTH), CsError.BAD_OPERATION);
-      c.partition([1], [2, 3]);
-      await c.settled();
-      assert.deepEqual((await report(engine)).reset, { refusal: 'the engine accepts no writes now' });
-      assert.equal(await refusal(-MONTH), CsError.BAD_OPERATION);
-      assertNear(await c.use(engine, 2).time(), c.wall + MONTH);
-    });
+  it('sees which clock is wrong, and by how much, until it is right', async () => {
+    c = await startedWithClocks([engine], [MONTH, 0, 0]);
+    for (const id of c.ids) assert.deepEqual(await gauges(engine, id), { 'node.1.ahead_ms': 30 });
+    assert.deepEqual(logged(c, /the clock of node 1 is 2592000 s ahead/), [1, 2, 3]);
+    setClocks(c, [0, 0, -DAY]);
+    assert.deepEqual(await gauges(engine), { 'node.3.behind_ms': 1 });
+    setClocks(c, ALL_RIGHT);
+    assert.deepEqual(await gauges(engine), {});
   });
+
+  it('resets it after all clocks were ahead, and it stays right over a restart', async () => {
+    const due = await ahead();
+    assert.deepEqual(await gauges(engine), { 'engine.ahead_ms': 30 });
+    await reset(engine);
+    await restartAll(c, ALL_RIGHT);
+    await assertMended(due);
+  });
+
+  it('resets it under load, twice at once, and no step in flight brings the old time back', async () => {
+    const due = await ahead();
+    let calling = true;
+    const counts = c.ids.map(async (id) => {
+      const client = c.use(engine, id);
+      const seen: number[] = [];
+      while (calling) seen.push(...(await Promise.all([client.count(), client.count()])));
+      return seen;
+    });
+    for (const id of c.ids) c.node(id).connect(engine.service).request(RequestId.resetClock, f64, -MONTH);
+    await c.run(200);
+    calling = false;
+    const all = (await Promise.all(counts)).flat().sort((a, b) => a - b);
+    assert.deepEqual(
+      all,
+      all.map((_, at) => at + 1),
+    );
+    await assertMended(due);
+  });
+
+  it('does not get the old time back from a node that was cut off during the reset', async () => {
+    const due = await ahead();
+    c.partition([1, 2], [3]);
+    await c.settled();
+    await c.run(NOTICED);
+    await reset(engine);
+    // Then only node 3 has a running clock.
+    for (const id of [1, 2]) c.crash(id);
+    c.heal();
+    c.start(1, 2);
+    await assertMended(due);
+  });
+
+  it('mends a backup that is ahead', async () => {
+    const due = await ahead();
+    const backup = c.node(1).backup()!;
+    for (const id of c.ids) {
+      c.crash(id);
+      c.disk(id).restore(backup);
+    }
+    await restartAll(c, ALL_RIGHT);
+    await c.run(NOTICED);
+    await reset(engine, 2);
+    // The time from the last write to the restore does not count.
+    await assertMended(due, 10 * SECOND);
+  });
+
+  it('is refused while the clocks disagree, without quorum, and for another shift than it has seen', async () => {
+    await ahead();
+    const refusal = async (byMs: number) => (await ask(engine, 1, RequestId.resetClock, f64, byMs)).error;
+    for (const byMs of [-DAY, 0, NaN, -Infinity]) assert.equal(await refusal(byMs), CsError.BAD_OPERATION);
+    setClocks(c, [0, HOUR, 2 * HOUR]);
+    await c.run(NOTICED);
+    assert.deepEqual((await report(engine)).reset, { refusal: 'the clocks of the nodes disagree' });
+    assert.equal(await refusal(-MONTH), CsError.BAD_OPERATION);
+    c.partition([1], [2, 3]);
+    await c.settled();
+    assert.deepEqual((await report(engine)).reset, { refusal: 'the engine accepts no writes now' });
+    assert.equal(await refusal(-MONTH), CsError.BAD_OPERATION);
+    assertNear(await c.use(engine, 2).time(), c.wall + MONTH);
+  });
+});
 
 describe('a shift of the time of an engine with tables', function () {
   this.timeout(120_000);
