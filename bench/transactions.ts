@@ -1,5 +1,5 @@
 /*
- * Durable transfers between random accounts: with tables, with a `state`, and with etcd's transactions, in turns on one
+ * Durable transfers between random accounts: with tables and with etcd's transactions, in turns on one
  * machine. Each cluster has three nodes on 127.0.0.1, and this process has a connection to each. Then the cluster with
  * the large table goes through a restart, a backup, a new index and a migration.
  *
@@ -15,7 +15,7 @@ import { backup } from '@coterie/store-leveldb/client';
 import { Cluster } from './durable/cluster.js';
 import { freePorts, versionOf } from './locks/etcd.js';
 import { NODES } from './locks/service.js';
-import { accountOf, bank, nameOf, stateBank } from './transactions/banks.js';
+import { accountOf, bank, nameOf } from './transactions/banks.js';
 import { etcdBank, type EtcdBank } from './transactions/etcd.js';
 import { Members } from './transactions/members.js';
 
@@ -48,13 +48,8 @@ const inParallel = (count: number, loop: (at: number) => Promise<void>): Promise
   Promise.all(Array.from({ length: count }, (_, at) => loop(at)));
 const members = async (): Promise<Members> => new Members(values.folder, await freePorts(NODES.length));
 
-async function filled(
-  name: string,
-  cluster: Members,
-  engine: typeof bank | typeof stateBank,
-  accounts: number,
-): Promise<Case> {
-  const clients = cluster.use(engine);
+async function filled(name: string, cluster: Members, accounts: number): Promise<Case> {
+  const clients = cluster.use(bank);
   let next = 0;
   await inParallel(8, async () => {
     while (next < accounts) await clients[0]!.open(next, Math.min(accounts, (next += ROWS_PER_CALL)));
@@ -116,8 +111,7 @@ async function besidePeers(): Promise<void> {
   });
   await using own = await members();
   const cases = [
-    await filled('tables', own, bank, PEER_ACCOUNTS),
-    await filled('state', own, stateBank, PEER_ACCOUNTS),
+    await filled('tables', own, PEER_ACCOUNTS),
     { name: 'etcd', cluster: etcd, clients: etcd.writers as EtcdBank[] },
   ];
   for (const accounts of [PEER_ACCOUNTS, 10]) await compare(cases.map((each) => ({ ...each, accounts })));
@@ -171,13 +165,13 @@ const parts = values.parts.split(',');
 if (parts.includes('peers')) await besidePeers();
 if (parts.includes('size') || parts.includes('operations')) {
   await using cluster = await members();
-  const large = await filled('tables', cluster, bank, Number(values.rows));
+  const large = await filled('tables', cluster, Number(values.rows));
   print(
     `resident memory with ${values.rows} rows: ${cluster.megabytes('VmRSS').map(Math.round).join(', ')} MB, of which files: ${cluster.megabytes('RssFile').map(Math.round).join(', ')}`,
   );
   if (parts.includes('size')) {
     await using small = await members();
-    await compare([large, await filled('tables', small, bank, 1000)]);
+    await compare([large, await filled('tables', small, 1000)]);
     print(
       `peak memory of a node: ${Math.round(Math.max(...cluster.takePeaks()))} MB and ${Math.round(Math.max(...small.takePeaks()))} MB`,
     );

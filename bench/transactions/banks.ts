@@ -91,13 +91,3 @@ export const bank = defineEngine({
   },
   queryTimeout: { total: 60_000, totalOfField: 60_000 },
 });
-
-export const stateBank = defineEngine({
-  name: 'state-bank',
-  durable: true,
-  state: () => new Map<string, Account>(),
-  commands: {
-    open: ({ state }, from: number, to: number) => open(state, from, to),
-    transfer: ({ state }, from: string, to: string, amount: number) => transfer(state, from, to, amount),
-  },
-});

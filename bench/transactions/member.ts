@@ -1,4 +1,4 @@
-// A member with both banks, and the options of its first argument. It does not encrypt, because etcd does not either.
+// A member with the bank, and the options of its first argument. It does not encrypt, because etcd does not either.
 import { join, type JoinOptions } from '@coterie/member';
 
 process.stdin.resume().once('end', () => process.exit());

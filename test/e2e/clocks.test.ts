@@ -36,25 +36,19 @@ export const reminders = defineEngine({
   },
   queries: { counted: ({ counts }, name) => counts.get(name) ?? 0 },
 });
-export const tally = defineEngine({
-  name: 'tally',
-  durable: true,
-  state: () => ({ times: [] }),
-  commands: { time: ({ state, now }) => (state.times.push(now), now) },
-  queries: { times: ({ state }) => state.times },
-});`;
+`;
 
 const MEMBER = `
 import { join } from '${pathToFileURL(join(ROOT, 'packages/member/dist/index.js')).href}';
-import { reminders, tally } from './engines.mjs';
-await join({ cluster: 'clocks', key: false, engines: [reminders, tally], ...JSON.parse(process.argv[2]) });
+import { reminders } from './engines.mjs';
+await join({ cluster: 'clocks', key: false, engines: [reminders], ...JSON.parse(process.argv[2]) });
 setInterval(() => undefined, 60_000);`;
 
 describe('engines in real processes with wrong clocks', function () {
   this.timeout(600_000);
   let folder: string;
   let ports: readonly number[];
-  let engines: Record<'reminders' | 'tally', EngineDefinition>;
+  let engines: Record<'reminders', EngineDefinition>;
   const children = new Map<number, ChildProcess>();
   const runDir = (node: number): string => join(folder, `run${node}`);
 
@@ -99,33 +93,35 @@ describe('engines in real processes with wrong clocks', function () {
     return killAll(nodes.flatMap((node) => children.get(node) ?? []));
   }
 
-  async function on<T>(node: number, name: keyof typeof engines, ask: (client: EngineClient) => Promise<T>) {
-    await using client = use(engines[name], { runDir: runDir(node), wait: PATIENCE }, { timeout: PATIENCE });
+  async function on<T>(node: number, ask: (client: EngineClient) => Promise<T>) {
+    await using client = use(
+      engines.reminders,
+      { runDir: runDir(node), wait: PATIENCE },
+      { timeout: PATIENCE },
+    );
     return await ask(client);
   }
 
   /** Sets a timer of a week, and uses an idempotency key. Returns the check that neither has ended. */
   async function plant(): Promise<() => Promise<void>> {
     const keyed = () =>
-      on(2, 'reminders', (client) => client.withOptions({ idempotencyKey: 'once' }).call('count', 'key'));
-    await on(2, 'reminders', (client) => client.call('remind', 7 * DAY, 'week'));
-    await on(2, 'tally', (client) => client.call('time'));
+      on(2, (client) => client.withOptions({ idempotencyKey: 'once' }).call('count', 'key'));
+    await on(2, (client) => client.call('remind', 7 * DAY, 'week'));
     assert.equal(await keyed(), 1);
     return async () => {
       const runs = await keyed();
-      const fired = await on(2, 'reminders', (client) => client.call('counted', 'week'));
+      const fired = await on(2, (client) => client.call('counted', 'week'));
       assert.deepEqual({ runs, fired }, { runs: 1, fired: 0 });
     };
   }
 
-  /** In whole days, by how much both engines are ahead on each of these nodes. */
+  /** In whole days, by how much the engine is ahead on each of these nodes. */
   async function daysAhead(nodes = NODES): Promise<number[]> {
     const days = new Set<number>();
-    for (const node of nodes)
-      for (const name of ['reminders', 'tally'] as const) {
-        const now = (await on(node, name, (client) => client.call('time'))) as number;
-        days.add(Math.round((now - performance.timeOrigin) / DAY) || 0);
-      }
+    for (const node of nodes) {
+      const now = (await on(node, (client) => client.call('time'))) as number;
+      days.add(Math.round((now - performance.timeOrigin) / DAY) || 0);
+    }
     return [...days];
   }
 
@@ -152,11 +148,9 @@ describe('engines in real processes with wrong clocks', function () {
     await intact();
     setClocks([0, 0, 0]);
     await shows(1, ['status'], /The time of the engine reminders is 30 d ahead of the clocks of most nodes/);
-    for (const name of ['reminders', 'tally']) {
-      await shows(1, ['clock', name], /Node 3 .* 30 d behind the engine[^]*back by 30 d\./);
-      assert.ok((await daysAhead()).includes(30));
-      assert.match((await coterie(1, 'clock', name, '--reset')).stdout, /The time is reset/);
-    }
+    await shows(1, ['clock', 'reminders'], /Node 3 .* 30 d behind the engine[^]*back by 30 d\./);
+    assert.deepEqual(await daysAhead(), [30]);
+    assert.match((await coterie(1, 'clock', 'reminders', '--reset')).stdout, /The time is reset/);
 
     await kill(NODES);
     setClocks([MONTH, 0, 0]);

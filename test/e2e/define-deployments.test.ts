@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { rotate } from '@coterie/test-support';
 import { RollingMembers, NODES } from './rolling-members.js';
 
-/** Both forms keep their data in `rows`, so that they can share handlers. */
-const FORMS = {
-  tables: (members: string) => `tables: { rows: table() }, ${members}`,
-  state: (members: string) =>
-    `state: () => new Map(), ${members.replaceAll('({ rows }', '({ state: rows }')}`,
-};
-
 const hotel = (longest: number, fields = 'guest: null, nights: null'): string => `
+  tables: { rows: table() },
   queries: { get: ({ rows }, key) => rows.get(key), size: ({ rows }) => rows.size },
   schemas: { book: [true, object({ ${fields} })], order: [object({ id: () => crypto.randomUUID() })] },
   commands: {
@@ -50,8 +43,8 @@ describe('deployments of defined engines in real processes', function () {
     };
   }
 
-  it('tables: failed calls, a changed rule and a new field lose nothing in a rollout, a rollback and kill -9', async () => {
-    await app.start(FORMS.tables(hotel(7)));
+  it('lose nothing through failed calls, a changed rule and a new field, in a rollout, a rollback and kill -9', async () => {
+    await app.start(hotel(7));
     await app.call(1, 'set', '__proto__', { balance: 100 });
     for (const name of ['transfer', 'loop', 'url', 'proto', 'list'])
       await assert.rejects(app.call(1, name, '__proto__', 'unknown'), {
@@ -65,7 +58,7 @@ describe('deployments of defined engines in real processes', function () {
       [await app.call(1, 'book', 'a', ann), await app.call(2, 'book', 'a', bob)],
       [false, true],
     );
-    await app.rollOut(FORMS.tables(hotel(14, 'guest: null, nights: null, pets: null')), [1]);
+    await app.rollOut(hotel(14, 'guest: null, nights: null, pets: null'), [1]);
     await assert.rejects(app.call(2, 'book', 'b', withPets), {
       message: /pets is unknown/,
       mayHaveTakenEffect: false,
@@ -74,10 +67,10 @@ describe('deployments of defined engines in real processes', function () {
       [await app.call(1, 'book', 'b', withPets), await app.call(2, 'book', 'b', bob)],
       [true, false],
     );
-    await app.rollOut(FORMS.tables(hotel(7)), [1]);
+    await app.rollOut(hotel(7), [1]);
     await app.call(1, 'extend', 'b');
 
-    await app.start(FORMS.tables(hotel(14)));
+    await app.start(hotel(14));
     await hasOrders();
     for (const node of NODES) {
       const rows = await Promise.all(['__proto__', 'a', 'b'].map((key) => app.call(node, 'get', key)));
@@ -86,40 +79,20 @@ describe('deployments of defined engines in real processes', function () {
     }
   });
 
-  it('state: after kill -9, a changed rule is an error, random defaults are kept, and an unstorable value can be repaired', async () => {
-    await app.start(FORMS.state(hotel(7)));
-    const hasOrders = await order();
-    for (const booking of [ann, bob]) await app.call(1, 'book', 'a', booking);
-    for (const name of ['list', 'url', 'proto']) await app.call(1, name, '__proto__');
-    await app.program(1).says(/cannot be serialised: an instance of URL/);
-    await app.start(FORMS.state(hotel(14)));
-    await Promise.any(NODES.map((node) => app.program(node).says(/outcome differs with this code/)));
-    await app.start(FORMS.state(hotel(7)));
-    assert.deepEqual(await app.call(1, 'get', 'a'), bob);
-    await hasOrders();
-    for (const key of ['url', 'proto']) await app.call(2, 'set', key, 'repaired');
-    await app.rollOut(FORMS.state(hotel(7)), [3]);
-    assert.deepEqual(
-      [await app.call(3, 'get', 'url'), await app.call(3, 'size')],
-      ['repaired', 4 + NODES.length],
+  it('deliver 500 concurrent answers of 200 kB, and let a member with 100,000 orders come back under calls', async () => {
+    await app.start(hotel(7));
+    const client = await app.client(1);
+    const lengths = await Promise.all(
+      Array.from({ length: 500 }, async () => ((await client.call('text', 200_000)) as string).length),
     );
+    assert.deepEqual(new Set(lengths), new Set([200_000]));
+
+    for (let from = 0; from < 100_000; from += 500) await client.call('fill', from, from + 500);
+    let back = false;
+    const restart = app.rollOut(hotel(7), [3]).finally(() => (back = true));
+    let orders = 100_000;
+    for (; !back; orders++) await Promise.all([client.call('order', {}), sleep(20)]);
+    await restart;
+    assert.equal(await (await app.client(3)).withOptions({ linearizable: true }).call('size'), orders);
   });
-
-  for (const [form, code] of rotate(0, Object.entries(FORMS)))
-    it(`${form}: 500 concurrent answers of 200 kB arrive, and a member with 100,000 orders comes back under calls`, async () => {
-      await app.start(code(hotel(7)));
-      const client = await app.client(1);
-      const lengths = await Promise.all(
-        Array.from({ length: 500 }, async () => ((await client.call('text', 200_000)) as string).length),
-      );
-      assert.deepEqual(new Set(lengths), new Set([200_000]));
-
-      for (let from = 0; from < 100_000; from += 500) await client.call('fill', from, from + 500);
-      let back = false;
-      const restart = app.rollOut(code(hotel(7)), [3]).finally(() => (back = true));
-      let orders = 100_000;
-      for (; !back; orders++) await Promise.all([client.call('order', {}), sleep(20)]);
-      await restart;
-      assert.equal(await (await app.client(3)).withOptions({ linearizable: true }).call('size'), orders);
-    });
 });

@@ -15,16 +15,21 @@ const DEFINE = import.meta.resolve('@coterie/sdk/define');
 
 /** Plain JavaScript, which no compiler has seen. */
 const ENGINE = `
-import { defineEngine } from '${DEFINE}';
+import { defineEngine, table } from '${DEFINE}';
 export const ledger = defineEngine({
   name: 'ledger',
   durable: true,
-  state: () => new Map(),
+  tables: { counts: table(), entries: table() },
   commands: {
-    add: ({ state }, caller, entry) => (state.get(caller) ?? state.set(caller, []).get(caller)).push(entry),
+    add({ counts, entries }, caller, entry) {
+      const count = (counts.get(caller) ?? 0) + 1;
+      counts.set(caller, count);
+      entries.set([caller, count], entry);
+      return count;
+    },
     echo: (_, value) => value,
   },
-  queries: { of: ({ state }, caller) => state.get(caller) },
+  queries: { of: ({ entries }, caller) => [...entries.values({ prefix: [caller] })] },
 });`;
 
 const MEMBER = `
@@ -124,7 +129,7 @@ describe('a durable engine of defineEngine in real processes', function () {
       const largest = 'x'.repeat(999_900);
       assert.ok((await clients[1]!.call('echo', largest)) === largest);
       const { commands, queries } = await describeEngine({ name: 'ledger' }, at(3));
-      assert.deepEqual([commands, queries], [['add', 'echo'], ['of']]);
+      assert.deepEqual([commands, queries], [['add', 'echo', 'migrate'], ['of']]);
       // This program ends by itself, though it does not close its client.
       const { stdout } = await promisify(execFile)(process.execPath, [
         join(folder, 'caller.mjs'),

@@ -14,8 +14,8 @@ import { presence } from '@acme/presence';
 import { queue } from '@acme/queue';
 `;
 /** An engine in plain JavaScript. */
-const TALLY = `import { defineEngine } from '@coterie/sdk/define';
-export const tally = defineEngine({ name: 'tally', durable: false, state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) } });
+const TALLY = `import { defineEngine, table } from '@coterie/sdk/define';
+export const tally = defineEngine({ name: 'tally', durable: false, tables: { sums: table() }, commands: { add: ({ sums }, n) => sums.set('', (sums.get('') ?? 0) + n).get('') } });
 `;
 /** Evaluates each line of the standard input, and prints its number and its result. */
 const PROMPT = `console.log('joined');

@@ -36,16 +36,6 @@ export const plugin = defineEngine({
   },
 });`;
 
-const WITH_STATE = `
-import { defineEngine } from '@coterie/sdk/define';
-export const plugin = defineEngine({
-  name: 'app',
-  durable: true,
-  state: () => ({ notes: [] }),
-  commands: { migrate() {}, add: ({ state }, note) => (state.notes.push(note), note) },
-  queries: { notes: ({ state }) => state.notes },
-});`;
-
 const at = new Date(1_800_000_000_000);
 /** Its keys are not sorted, and it has a repeated Date, a repeated text, and a character that devalue escapes. */
 const NOTE = { text: '<b>', also: '<b>', from: at, until: at, cents: 5n, missing: undefined };
@@ -109,22 +99,6 @@ describe('A ring with the previous release', function () {
       assert.deepEqual(await stamp(3, 'current', reordered), stampedAgain);
       await replace(deployment, 1, current);
       await writeAndCompare();
-    });
-  });
-
-  it('agrees on the results of an engine with a state, and replays a journal that contains Dates', async () => {
-    const checkout = await releasedProject();
-    await Deployment.of('member', WITH_STATE, async (deployment) => {
-      for (const node of [1, 2]) await replace(deployment, node, { checkout });
-      for (const node of deployment.nodes)
-        assert.deepEqual(await deployment.client(node).call('add', NOTE), NOTE);
-      await deployment.kill(...deployment.nodes);
-      for (const node of deployment.nodes) deployment.start(node);
-      for (const node of deployment.nodes) await deployment.ready(node);
-      for (const node of deployment.nodes) {
-        assert.deepEqual(await deployment.client(node).call('notes'), [NOTE, NOTE, NOTE]);
-        assert.doesNotMatch(deployment.log(node), /diverged|differ/);
-      }
     });
   });
 });

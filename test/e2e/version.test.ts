@@ -18,9 +18,9 @@ const OLD_PLUGIN = {
       service: { number: 2000, wire: { min: 1, max: 1 } },
     },
   }),
-  'engine.js': `import { defineEngine } from '@coterie/sdk/define';
+  'engine.js': `import { defineEngine, table } from '@coterie/sdk/define';
 export const { plugin } = defineEngine({
-  name: 'tally', service: 2000, durable: false, state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) },
+  name: 'tally', service: 2000, durable: false, tables: { sums: table() }, commands: { add: ({ sums }, n) => sums.set('', (sums.get('') ?? 0) + n).get('') },
 });`,
 };
 

@@ -45,7 +45,7 @@ function drawSetup(random: Prng): Setup {
     durable,
     folders,
     twoNode: size === 2 && random.chance(0.6),
-    replication: random.pick(['snapshot', 'snapshot', 'entries', 'entries', 'defined', 'tables']),
+    replication: random.pick(['snapshot', 'snapshot', 'entries', 'entries', 'tables', 'tables']),
     host: folders && random.chance(0.55) ? 'daemon' : 'member',
   };
 }

@@ -19,8 +19,7 @@ import {
   type Plugin,
   type Synchroniser,
 } from '@coterie/sdk';
-// Earlier releases do not export `table`.
-import * as define from '@coterie/sdk/define';
+import { defineEngine, event, table, type EngineClient } from '@coterie/sdk/define';
 
 export const NAME = 'ledger';
 export const SERVICE = 2039;
@@ -29,55 +28,30 @@ export const Value = boundedString(u16, 32);
 export const Values = list(Value);
 const ADDED = 0;
 /** `added` has the number of values, so a listener sees a gap. */
-const EVENTS = { added: define.event<number>() };
+const EVENTS = { added: event<number>() };
 
-export type LedgerClient = define.EngineClient<ReturnType<typeof definedLedger>>;
+export type LedgerClient = EngineClient<ReturnType<typeof definedLedger>>;
 
 export interface LedgerKind {
-  readonly replication: 'snapshot' | 'entries' | 'defined' | 'tables';
+  readonly replication: 'snapshot' | 'entries' | 'tables';
   readonly durable: boolean;
 }
 
 export function isDefined({ replication }: LedgerKind): boolean {
-  return replication === 'defined' || replication === 'tables';
+  return replication === 'tables';
 }
 
 export function ledgerPlugin(kind: LedgerKind): Plugin {
-  if (kind.replication === 'tables') return tableLedger(kind.durable);
-  return kind.replication === 'defined' ? definedLedger(kind.durable) : lowLevelLedger(kind);
+  return isDefined(kind) ? definedLedger(kind.durable) : lowLevelLedger(kind);
 }
 
 export function definedLedger(durable: boolean) {
-  return define.defineEngine({
+  return defineEngine({
     name: NAME,
     service: SERVICE,
     durable,
     inject: { timers: Timers },
-    state: () => ({ values: [] as string[], link: undefined as unknown }),
-    events: EVENTS,
-    commands: {
-      add: ({ state, emit }, value: string) => emit('added', state.values.push(value)),
-      /** A bug: the state cannot be serialised afterwards. */
-      link: ({ state }, url: string) => void (state.link = new URL(url)),
-    },
-    queries: {
-      all: ({ state }) => state.values,
-      fail: ({ timers }) => failSoon(timers),
-      loop: () => {
-        for (;;);
-      },
-    },
-  });
-}
-
-/** Programs call it by the names of {@link definedLedger}. */
-function tableLedger(durable: boolean): Plugin {
-  return define.defineEngine({
-    name: NAME,
-    service: SERVICE,
-    durable,
-    inject: { timers: Timers },
-    tables: { values: define.table<string>() },
+    tables: { values: table<string>() },
     events: EVENTS,
     commands: { add: ({ values, emit }, value: string) => emit('added', values.set(value, value).size) },
     queries: {

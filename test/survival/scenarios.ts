@@ -11,7 +11,7 @@ export interface Scenario {
 export const THREE_DAEMONS: Setup = {
   size: 3,
   host: 'daemon',
-  replication: 'defined',
+  replication: 'tables',
   durable: true,
   folders: true,
   twoNode: false,

@@ -157,13 +157,13 @@ test("takes the objects of Jest's context as plain data", async () => {
   await Promise.all(members.map((member) => member.close()));
 });
 
-test('simulates a cluster, and transfers a state', async () => {
+test('simulates a cluster, and transfers its rows', async () => {
   const tags = defineEngine({
     name: 'tags',
     durable: false,
-    state: () => ({ all: new Map<string, Set<number>>() }),
-    commands: { add: ({ state }, tag: string) => void state.all.set(tag, new Set([1])) },
-    queries: { of: ({ state }, tag: string) => [...state.all.get(tag)!] },
+    tables: { all: table<Set<number>>() },
+    commands: { add: ({ all }, tag: string) => void all.set(tag, new Set([1])) },
+    queries: { of: ({ all }, tag: string) => [...all.get(tag)!] },
   });
   const c = cluster({ nodes: 3, plugins: [tags] });
   c.start();

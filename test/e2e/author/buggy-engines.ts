@@ -69,18 +69,18 @@ export function writeBuggyEngines(parent: string): string {
 }
 
 const SHORT = `
-import { defineEngine } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 
 export const plugin = defineEngine({
   name: 'short',
   service: ${SHORT_SERVICE},
   handlerTimeout: 1000,
   durable: false,
-  state: () => ({ rolls: [] }),
+  tables: { rolls: table() },
   commands: {
-    count: ({ state }) => state.rolls.length,
-    typo: ({ state }) => state.roles.length,
-    roll: ({ state }) => state.rolls.push(Math.random()),
+    count: ({ rolls }) => rolls.size,
+    typo: ({ roles }) => roles.size,
+    roll: ({ rolls }) => rolls.set(rolls.size, Math.random()).size,
     forget: () => void Promise.reject(new Error('forgotten')),
     spin() { while (true) {} },
   },

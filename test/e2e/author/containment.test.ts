@@ -183,22 +183,16 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     const engine = await describeEngine({ name: 'short', service: SHORT_SERVICE }, at);
     await using short = use(engine, at, { timeout: PATIENCE });
     await assert.rejects(short.call('typo'), /Cannot read properties of undefined/);
-    await short.call('roll');
-    await logged(/\[SHORT ?\].* the replicated state has diverged/);
-    const shown = await status(2);
-    assert.match(shown, /A handler of the engine short has a bug: command typo threw TypeError/);
-    assert.match(shown, /state of the engine short has diverged/);
+    assert.equal(await short.call('roll'), 1);
+    assert.match(await status(1), /A handler of the engine short has a bug: command typo threw TypeError/);
     // The engine may restart before it has answered.
     await short.call('forget').catch(() => undefined);
-    await logged(/short is suspended: a promise of delivery 0[^]*short takes part again/);
+    await logged(/short is suspended: a promise of [^]*short takes part again/, [1]);
     // The first client may not have noticed the restart yet, and would send the command on a closed connection.
     await using next = use(engine, at, { timeout: PATIENCE });
-    await assert.rejects(next.call('spin'));
-    await logged(
-      /\[SHORT ?\].* the watchdog stopped delivery 0 .* of CPU time, at .*spin .*short\/plugin.js:\d+/,
-    );
+    await assert.rejects(next.call('spin'), { code: 'COTERIE_E_CALL_TIME_LIMIT' });
     await othersServe();
-    assert.equal(await next.call('count'), 0);
+    assert.equal(await next.call('count'), 1);
   });
 
   it('starts a node again without an engine whose loop cannot be unwound', async () => {

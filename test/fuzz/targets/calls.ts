@@ -61,21 +61,7 @@ export const callValues: Target = decoder({
   },
 });
 
-const withState = defineEngine({
-  name: 'with-state',
-  durable: false,
-  state: () => ({ rows: new Map<string, unknown>() }),
-  events: { changed: event<string>() },
-  commands: {
-    put({ state, emit }, key: string, row: unknown) {
-      state.rows.set(key, row);
-      emit('changed', key);
-    },
-    later: ({ after }, ms: number, key: string) => after(ms, 'put', key, {}),
-  },
-  queries: { get: ({ state }, key: string) => state.rows.get(key) },
-});
-const withTables = defineEngine({
+const engine = defineEngine({
   name: 'with-tables',
   tables: { rows: table<{ rank: number }>({ indexes: ['rank'] }) },
   events: { changed: event<string>() },
@@ -91,7 +77,6 @@ const withTables = defineEngine({
   },
   queries: { get: ({ rows }, key: string) => rows.get(key) },
 });
-const engines = [withState, withTables] as const;
 
 const commands = [
   ...puts,
@@ -125,33 +110,31 @@ const requests: readonly (readonly [id: number, text: string])[] = [
 ];
 /** For `first` and `second`. Any other index stands for the number that a correct client would send. */
 const NUMBERS = [0, 1, 2, 1025, 2 ** 32, Number.MAX_SAFE_INTEGER - 1024, Number.MAX_SAFE_INTEGER];
-/** In front of the text: the engine, the request, and the indexes of `first` and `second`. */
-const HEAD_BYTES = 4;
-/** After so many the clients connect again: a caller that has left, or has skipped all numbers, is only refused. */
+/** In front of the text: the request, and the indexes of `first` and `second`. */
+const HEAD_BYTES = 3;
+/** After so many the client connects again: a caller that has left, or has skipped all numbers, is only refused. */
 const INPUTS_PER_SESSION = 16;
 
 function generate(random: Prng): Uint8Array {
   const [id, text] = random.pick(requests);
-  const head = Buffer.of(random.below(engines.length), id, random.below(64), random.below(64));
+  const head = Buffer.of(id, random.below(64), random.below(64));
   return Buffer.concat([head, mutateJson(random, text, tags)]);
 }
 
-/** The engines still serve a correct client, and a node that restarts gets the state that both had. */
+/** The engine still serves a correct client, and a node that restarts gets the state that both had. */
 async function mustServe(pair: SimulatedCluster): Promise<void> {
   for (const restarted of [false, true]) {
     await pair.settled();
     await pair.run(1500);
-    for (const engine of engines) {
-      const [writer, reader] = [pair.use(engine, 1), pair.use(engine, 2)];
-      const row = { rank: Number(restarted) };
-      await writer.call('put', 'probe', row);
-      assert.deepEqual(await reader.withOptions({ linearizable: true }).call('get', 'probe'), row);
-      await Promise.all([writer.close(), reader.close()]);
-      const [first, second] = pair.nodes.map((node) =>
-        inspect(node.engine<{ state: object }>(engine.engine).state, { depth: null, maxArrayLength: null }),
-      );
-      assert.equal(second, first);
-    }
+    const [writer, reader] = [pair.use(engine, 1), pair.use(engine, 2)];
+    const row = { rank: Number(restarted) };
+    await writer.call('put', 'probe', row);
+    assert.deepEqual(await reader.withOptions({ linearizable: true }).call('get', 'probe'), row);
+    await Promise.all([writer.close(), reader.close()]);
+    const [first, second] = pair.nodes.map((node) =>
+      inspect(node.engine<{ state: object }>(engine.engine).state, { depth: null, maxArrayLength: null }),
+    );
+    assert.equal(second, first);
     for (const { log } of pair.nodes)
       assert.deepEqual(
         log.filter((line) => /diverged|suspended/.test(line)),
@@ -160,51 +143,49 @@ async function mustServe(pair: SimulatedCluster): Promise<void> {
     for (const {
       executive: { database },
     } of pair.nodes)
-      for (const { name } of engines)
-        assert.equal(Number(database.get(`stats.${name}.failures`)?.value), 0, `failures of ${name}`);
+      assert.equal(Number(database.get(`stats.${engine.name}.failures`)?.value), 0);
     if (!restarted) pair.restart(2);
   }
 }
 
 export const engineCalls: Target = {
   name: 'calls',
-  about: 'requests to engines of defineEngine, with a state and with tables',
+  about: 'requests to an engine of defineEngine',
   inputs: 200_000,
   length: 400,
   stateless: false,
-  expected: engines.flatMap(({ name }) => [`${name} answered`, `${name} failed`]),
+  expected: ['answered', 'failed'],
   async play(source) {
-    const pair = cluster({ nodes: 2, plugins: engines });
+    const pair = cluster({ nodes: 2, plugins: [engine] });
     pair.start();
     await pair.settled();
     let outcome = '';
-    let clients: SimulatedClient[] = [];
-    const attach = ({ name, service }: (typeof engines)[number], caller: string): SimulatedClient => {
-      const client = pair.node(1).connect(service);
+    let program: SimulatedClient | undefined;
+    const attach = (caller: string): SimulatedClient => {
+      const client = pair.node(1).connect(engine.service);
       client.onFrame = ({ kind, id, body }) => {
         if (kind !== 'event') return;
         const lines = Slots.decode(body, 0, body.byteLength);
         assert.ok(lines.ok, 'an event cannot be read');
-        if (id === EventId.answers)
-          outcome = `${name} ${isSuccess(lines.value.text) ? 'answered' : 'failed'}`;
+        if (id === EventId.answers) outcome = isSuccess(lines.value.text) ? 'answered' : 'failed';
       };
       client.request(RequestId.attach, Slots, { first: 0, second: 0, text: caller });
       return client;
     };
     for (let count = 0, input; (input = source.next(generate)) !== undefined; count++) {
       if (count % INPUTS_PER_SESSION === 0) {
-        for (const client of clients) client.disconnect();
-        clients = engines.map((engine) => attach(engine, `caller ${count}`));
+        program?.disconnect();
+        program = attach(`caller ${count}`);
         await pair.run(5);
       }
-      const [engine = 0, id = 0, first = 0, second = 0] = input;
+      const [id = 0, first = 0, second = 0] = input;
       // Leaves room for the lines of a batch.
       const next = 1 + 4 * count;
       const text = Buffer.from(input.subarray(HEAD_BYTES)).toString();
       outcome = 'other';
       // The time limit of handlers waits for a thread, so elapsed time would measure the load of the machine.
       const began = cpuMs();
-      clients[engine % clients.length]!.request(id, Slots, {
+      program!.request(id, Slots, {
         first: NUMBERS[first] ?? next,
         second: NUMBERS[second] ?? next,
         text,

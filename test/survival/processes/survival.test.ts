@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, oneIn, rotate } from '@coterie/test-support';
-import { ALL, PROBE, RECOVER, SCENARIOS, SOLE_VOTER, STALE_THIRD } from '../scenarios.js';
+import { PROBE, RECOVER, SCENARIOS, SOLE_VOTER, STALE_THIRD } from '../scenarios.js';
 import { NEEDS } from './driver.js';
 import { TEST_TIMEOUT_MS, Trial } from './trial.js';
 
@@ -32,23 +32,6 @@ describeWith(NEEDS, 'Acknowledged writes in real processes survive', function ()
         looping.every((node) => node.log().includes('COTERIE_E_ENGINE_LOOP')),
       );
       await trial.play({ do: 'fail', nodes: [1, 2] }, { do: 'start', nodes: [3] }, PROBE, RECOVER);
-    }));
-
-  it('a state that cannot be transferred, because the rollout stops at the first replica', () =>
-    Trial.of({ host: 'member', durable: false, folders: false }, async (trial) => {
-      const { driver } = trial;
-      await trial.play(RECOVER);
-      const values = await trial.read(2);
-      await trial.until(
-        'the command',
-        async () => (await driver.at(2).calls.defined('link', 'https://shop.test/')) !== undefined,
-      );
-      await trial.play({ do: 'roll', nodes: ALL, how: 'stop', newDisks: false });
-      await trial.until('the failure', async () => 'failed' in (await driver.status(1)).problems);
-      const { ready, problems } = await driver.status(1);
-      assert.deepEqual([ready, Object.keys(problems)], [false, ['failed']]);
-      assert.match((await driver.coterie(1, 'status')).output, /The engine ledger is suspended/);
-      for (const node of [2, 3]) await trial.mustHave(node, values);
     }));
 
   it('the loss of the first voter, because two new ones are ready only when they have caught up', () =>
