@@ -191,15 +191,13 @@ describe('A member with default settings', function () {
     await program.says(/^rows a$/m);
   });
 
-  it('demands that an engine with a state says whether it is durable', async () => {
-    const define = async (choice: string): Promise<string> => {
-      const source = `import { defineEngine } from '@coterie/sdk/define';
-        export const tally = defineEngine({ name: 'tally', ${choice} state: () => ({}), commands: { f() {} } });`;
-      writeFileSync(join(app.folder, 'tally.mjs'), source);
-      return outcomeOf(await alone({ folder: data }), `[(await import('./tally.mjs')).tally]`);
-    };
-    assert.match(await define(''), /must say "durable: true" .* or "durable: false"/);
-    for (const durable of [false, true]) assert.match(await define(`durable: ${durable},`), /^joined$/m);
+  it('refuses an engine with a state, and says how to convert it', async () => {
+    const source = `import { defineEngine } from '@coterie/sdk/define';
+      export const tally = defineEngine({ name: 'tally', durable: true, state: () => ({}), commands: { f() {} } });`;
+    writeFileSync(join(app.folder, 'tally.mjs'), source);
+    const said = await outcomeOf(await alone({ folder: data }), `[(await import('./tally.mjs')).tally]`);
+    assert.match(said, /tally is defined with a "state".*"upgrade\.from"/);
+    assert.doesNotMatch(said, /^joined/m);
   });
 
   it('refuses a missing key, unless all members are on loopback', async () => {

@@ -1,63 +1,51 @@
 import assert from 'node:assert/strict';
-import { Deployment, type StartOptions } from '@coterie/test-support/members/deployment';
+import { ROOT } from '@coterie/test-support';
+import { Deployment } from '@coterie/test-support/members/deployment';
 import { releasedProject } from '@coterie/test-support/projects/released';
 
 /** `Deployment` calls `migrate` to find out whether a node is ready, so the first version has such a command. */
-const withState = (durable: boolean): string => `
+const V1 = `
 import { defineEngine, table } from '@coterie/sdk/define';
 const v1 = defineEngine({
   name: 'app',
-  durable: ${durable},
+  durable: true,
   state: () => new Map(),
   commands: { migrate() {}, add: ({ state }, note) => void state.set(state.size, note) },
   queries: { notes: ({ state }) => [...state.values()] },
 });`;
 
-const withTables = (durable: boolean): string => `
+const WITH_STATE = `${V1}\nexport const plugin = v1;`;
+const WITH_TABLES = `${V1}
 export const plugin = defineEngine({
   name: 'app',
-  durable: ${durable},
   tables: { notes: table() },
   upgrade: { from: v1, migrate: (state) => ({ notes: state }) },
   commands: { add: ({ notes }, note) => void notes.set(notes.size, note) },
   queries: { notes: ({ notes }) => [...notes.values()] },
 });`;
 
-describe('An engine with a state', function () {
+describe('An engine that has a state on daemons of the previous release', function () {
   this.timeout(600_000);
 
-  for (const durable of [false, true])
-    it(`keeps its data ${durable ? 'on disk' : 'in memory'} through an upgrade and the conversion that status asks for`, async () => {
-      const first = `${withState(durable)}\nexport const plugin = v1;`;
-      const second = withState(durable) + withTables(durable);
-      const checkout = await releasedProject();
-      await Deployment.of('member', first, async (d) => {
-        const written: number[] = [];
-        async function write(node: number): Promise<void> {
-          await using client = d.client(node);
-          await client.call('add', written.push(written.length + 1));
-          assert.deepEqual(await client.call('notes'), written);
-        }
-        async function roll(options: StartOptions, wait: (node: number) => Promise<void>): Promise<void> {
-          for (const node of d.nodes) {
-            await d.stop(node);
-            d.start(node, options);
-            await wait(node);
-            await write(node);
-          }
-        }
+  it('continues without a node that is upgraded too early, and is converted if all nodes start this release', async () => {
+    const checkout = await releasedProject();
+    await Deployment.of('daemon', WITH_STATE, { checkout }, async (d) => {
+      const upgraded = { checkout: ROOT, source: WITH_TABLES };
+      await d.client(1).call('add', 'before');
+      await d.stop(1);
+      d.start(1, { checkout: ROOT });
+      await d.until(() => d.process(1).exitCode !== null, 'the refusal of the definition');
+      assert.match(d.log(1), /app is defined with a "state".*"upgrade\.from"/);
 
-        await write(1);
-        await roll({ checkout }, (node) => d.ready(node));
-        await roll({}, (node) => d.ready(node));
-        await d.status(1, /^All is well\. The engine app keeps its data in a "state".*"upgrade\.from"/);
+      d.start(1, upgraded);
+      await d.status(1, /app is suspended.* on node 2 and node 3, it still has a "state".*Return this node/);
+      await d.client(2).call('add', 'meanwhile');
 
-        await roll({ source: second }, (node) => d.status(node, /^All is well\..*coterie call app migrate/));
-        await d.coterie(1, 'call', 'app', 'migrate');
-        for (const node of d.nodes) {
-          await d.status(node, /^All is well\. Ring /);
-          await write(node);
-        }
-      });
+      await d.kill(...d.nodes);
+      for (const node of d.nodes) d.start(node, upgraded);
+      await d.client(1).call('add', 'after');
+      for (const node of d.nodes)
+        assert.deepEqual(await d.client(node).call('notes'), ['before', 'meanwhile', 'after']);
     });
+  });
 });

@@ -37,8 +37,8 @@ const WATCHDOG_MARGIN_MS = 10_000;
 type Nothing = Record<never, never>;
 
 /**
- * Defines a replicated service whose data is a single `state` object. Every node runs every command on its own copy of
- * that object. New engines should use `tables` instead.
+ * Describes an earlier version of an engine, whose data is a single `state` object. No node runs such a definition. It
+ * serves only as `upgrade.from` of a definition with `tables`. See docs/reference/sdk-state.md.
  * @throws TypeError if the definition is invalid
  */
 export function defineEngine<
@@ -160,9 +160,9 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
   const pick = (named: Tokens, values: readonly unknown[]): object =>
     Object.fromEntries(Object.entries(named).map(([key, token]) => [key, values[tokens.indexOf(token)]]));
   const { name, service } = description;
-  const { onFailure = 'disable', handlerTimeout: given, tables } = versions.at(-1)!.spec;
+  const { onFailure = 'disable', handlerTimeout: given } = versions.at(-1)!.spec;
   // Transactions have a time limit of their own, which must come before the watchdog's.
-  const handlerTimeout = tables === undefined || given === undefined ? given : given + WATCHDOG_MARGIN_MS;
+  const handlerTimeout = given === undefined ? given : given + WATCHDOG_MARGIN_MS;
 
   @ServiceEngine({ name, service, onFailure, ...(handlerTimeout !== undefined && { handlerTimeout }) })
   class Defined extends DefinedEngine {

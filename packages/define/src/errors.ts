@@ -13,7 +13,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_FAILED: {
     meaning:
-      'A command or query threw an error, or returned a value that cannot be sent. The message and the data fields are copied from the original error. If the engine uses tables, nothing has changed. If the engine is defined with the "state" option instead of tables, the changes that the command made before the error remain.',
+      'A command or query threw an error, or returned a value that cannot be sent. The message and the data fields are copied from the original error. Nothing has changed.',
     remedy:
       "Read the message. For a TypeError, ReferenceError or RangeError, the node's log contains the stack trace.",
   },
@@ -38,7 +38,7 @@ export const errors = declareErrors({
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
     remedy:
-      'Correct the call. During a rollout, new commands and fields work only on the nodes that run the new code. If the engine is defined with the "state" option instead of tables, they work only after every node runs the new code.',
+      'Correct the call. During a rollout, new commands and fields work only on the nodes that run the new code.',
   },
   COTERIE_E_CALL_KEYS_FULL: {
     meaning:
@@ -99,14 +99,13 @@ export const errors = declareErrors({
   COTERIE_E_SIDE_EFFECT: {
     meaning:
       'A command or a query tried to change the cluster map, to join a process group or to request a lock. Such a side effect could not be rolled back if the command failed, and would be repeated whenever the command ran again. The side effect has not happened.',
-    remedy:
-      'Move the call to an action, and start the action from the command with "after". An engine with "state" has no actions: move the call to the program, or give the engine tables.',
+    remedy: 'Move the call to an action, and start the action from the command with "after".',
   },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
-      "An engine cannot serialise, read or migrate its state. Either the engine's code does not support the version of the state, or the state contains something other than plain data.",
+      'The code of an engine cannot read its data. Either the data has had a migration that the code lacks, or the engine still has a "state", which this release only converts to tables.',
     remedy:
-      "Install a version of the engine that supports the state's version. Do not store functions or class instances in the state.",
+      'Install a version of the engine that supports the data. For an engine with a "state", follow docs/reference/sdk-state.md. The stored data is unchanged.',
   },
 });
 

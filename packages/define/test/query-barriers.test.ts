@@ -52,17 +52,19 @@ describe("The queries of a node's clients", () => {
   ] as const)
     it(`${waits ? 'wait' : 'do not wait'} for a barrier before ${what}`, async () => {
       lease = remaining;
-      queries.add(query('a', more), false);
+      queries.add(query('a', more));
+      await Promise.resolve();
       assert.deepEqual(happened(), [waits ? 'barrier' : 'run a']);
       await deliverBarrier();
       assert.deepEqual(happened(), waits ? ['run a'] : []);
       assert.deepEqual([running[0]!.linearizable, running[0]!.mode], [waits, query('a', more).mode]);
-      queries.add(deferrable('b', more), false);
+      queries.add(deferrable('b', more));
+      await Promise.resolve();
       assert.deepEqual(happened(), [waits ? 'b deferred' : 'run b']);
     });
 
   it('rely only on a barrier that was sent after they arrived', async () => {
-    for (const line of 'abc') queries.add(query(line, LINEARIZABLE), true);
+    for (const line of 'abc') queries.add(query(line, LINEARIZABLE));
     assert.deepEqual(happened(), ['barrier']);
     await deliverBarrier();
     assert.deepEqual(happened(), ['barrier', 'run a']);
@@ -70,10 +72,10 @@ describe("The queries of a node's clients", () => {
     assert.deepEqual(happened(), ['run b,c']);
   });
 
-  it('run together at the end of the turn if they may be batched', async () => {
-    queries.add(query('a', LINEARIZABLE), true);
-    queries.add(query('b'), true);
-    queries.add(query('c'), false);
+  it('run together at the end of the turn', async () => {
+    queries.add(query('a', LINEARIZABLE));
+    queries.add(query('b'));
+    queries.add(query('c'));
     assert.deepEqual(happened(), ['barrier']);
     await deliverBarrier();
     assert.deepEqual(happened(), ['run b,c,a']);
@@ -81,13 +83,13 @@ describe("The queries of a node's clients", () => {
 
   it('are refused if the barrier cannot be sent', () => {
     canSend = false;
-    queries.add(query('a', LINEARIZABLE), false);
+    queries.add(query('a', LINEARIZABLE));
     assert.deepEqual(happened(), ['a unavailable']);
   });
 
   it('are all refused when the ring changes', async () => {
-    queries.add(query('a'), true);
-    for (const line of 'bc') queries.add(query(line, LINEARIZABLE), true);
+    queries.add(query('a'));
+    for (const line of 'bc') queries.add(query(line, LINEARIZABLE));
     queries.reset();
     await deliverBarrier();
     assert.deepEqual(happened(), ['barrier', 'a unavailable', 'b unavailable', 'c unavailable']);
@@ -97,7 +99,7 @@ describe("The queries of a node's clients", () => {
     /** With its overhead, this is half of the limit. */
     const HALF = { line: 'half'.padEnd(16 * 1024 * 1024 - 200) };
     const add = (extra = ''): void => {
-      queries.add(deferrable('half', { line: HALF.line + extra }), true);
+      queries.add(deferrable('half', { line: HALF.line + extra }));
     };
 
     it('are limited to 32 Mi characters', () => {
@@ -116,15 +118,18 @@ describe("The queries of a node's clients", () => {
       queries.reset();
     });
 
-    it('make room when they are answered or deferred', () => {
+    it('make room when they are answered or deferred', async () => {
       const large = (): Query => deferrable('a', { line: 'a'.repeat(20 * 1024 * 1024) });
       const source = { run: (batch: readonly Query[]) => running.push(...batch), lease: () => 1 };
       queries = new Queries(source as never);
-      queries.add(large(), false);
+      queries.add(large());
+      await Promise.resolve();
       running[0]!.answer({ kind: 'answered', answer: '' });
-      queries.add(large(), false);
+      queries.add(large());
+      await Promise.resolve();
       running[1]!.defer!();
-      queries.add(large(), false);
+      queries.add(large());
+      await Promise.resolve();
       assert.deepEqual([happened(), running.length], [['a answered', 'a deferred'], 3]);
     });
   });
@@ -132,7 +137,7 @@ describe("The queries of a node's clients", () => {
 
 describe('The gate for queries', () => {
   let isCurrent: boolean;
-  let replica: { usesTables: boolean; machine: { started: boolean } };
+  let replica: { tables: { started: boolean } };
   let reads: {
     hasVersion: boolean;
     run(queries: Query[], stopped?: (query: Query) => void): void;
@@ -141,7 +146,6 @@ describe('The gate for queries', () => {
   let time: ManualTime;
   /** Reports that a guarded query has met an unsafe write. */
   let stop: (query: Query) => void;
-  let canEvaluate: boolean;
   let gate: QueryGate;
 
   function end(step: ReturnType<QueryGate['stepApplied']>, safe: boolean): void {
@@ -150,8 +154,8 @@ describe('The gate for queries', () => {
   }
 
   beforeEach(() => {
-    [events, isCurrent, canEvaluate] = [[], true, true];
-    replica = { usesTables: true, machine: { started: true } };
+    [events, isCurrent] = [[], true];
+    replica = { tables: { started: true } };
     reads = {
       hasVersion: true,
       runBesideUnsafe: (queries) => void events.push(`beside unsafe ${linesOf(queries)}`),
@@ -164,10 +168,8 @@ describe('The gate for queries', () => {
       isCurrent: () => isCurrent,
       trySend: (step: object) => events.push(JSON.stringify(step)),
     };
-    const evaluate = (queries: Query[]): unknown =>
-      canEvaluate ? queries.map(({ line }) => ({ kind: `evaluated as ${line}` })) : undefined;
     time = new ManualTime();
-    gate = new QueryGate(sender as never, replica as never, { evaluate } as never, { reads } as never, time);
+    gate = new QueryGate(sender as never, replica as never, { reads } as never, time);
   });
 
   const kinds = (): Query[] => [
@@ -254,7 +256,7 @@ describe('The gate for queries', () => {
     gate.stateReplaced();
     gate.run([query('a')]);
     assert.deepEqual(happened(), ['{"kind":"tick","isBarrier":false}', 'a unavailable']);
-    replica.machine.started = false;
+    replica.tables.started = false;
     gate.run([query('a')]);
     assert.deepEqual(happened(), ['run a']);
   });
@@ -282,30 +284,6 @@ describe('The gate for queries', () => {
     it('refuses it if the node is no longer current', () => {
       isCurrent = false;
       stop(query('a'));
-      assert.deepEqual(happened(), ['a unavailable']);
-    });
-  });
-
-  describe('of an engine with a state', () => {
-    beforeEach(() => (replica.usesTables = false));
-
-    it('holds each answer back until the state that it has read is safe', () => {
-      const step = gate.stepApplied();
-      gate.run([query('a'), query('b', { mode: 'stale' })]);
-      assert.deepEqual(happened(), []);
-      end(step, true);
-      assert.deepEqual(happened(), ['a evaluated as a', 'b evaluated as b']);
-    });
-
-    it('refuses queries after a failed step, because it has no earlier version', () => {
-      end(gate.stepApplied(), false);
-      gate.run([query('a')]);
-      assert.deepEqual(happened(), [TICK, 'a unavailable']);
-    });
-
-    it('refuses queries that cannot be evaluated', () => {
-      canEvaluate = false;
-      gate.run([query('a')]);
       assert.deepEqual(happened(), ['a unavailable']);
     });
   });

@@ -13,10 +13,8 @@ describe('A query on a node', () => {
       lease: () => lease,
       refusals: undefined,
     });
-    queries.add(
-      { line: '', linearizable: false, watcher: undefined, answer: () => undefined, ...more },
-      false,
-    );
+    queries.add({ line: '', linearizable: false, watcher: undefined, answer: () => undefined, ...more });
+    await setImmediate();
     steps.push('delivery');
     queries.barrierDelivered();
     await setImmediate();

@@ -205,41 +205,6 @@ describe('the released messages of defineEngine', () => {
     { ...header([1, 44], 1700000007965, 0, 388210149, [1, 0, 0]), kind: 'claim', readRevision: 4 },
     '2c000000000000001d87e5cf8b01000004000000000000000000000000000000010000000900000000000000e59d231701000000000000000000000000000000',
   );
-  pin(
-    'Step',
-    { ...header([1, 44], 1700000005686, 1, 1557169431, [1, 0, 0]), kind: 'import', phase: 'begin' },
-    '2c00000000000000367ee5cf8b01000000000000000000000000000000000000010000000a000000010000001785d05c01000000000000000000000000000000',
-  );
-  pin(
-    'Step',
-    {
-      ...header([1, 44], 1700000005686, 1, 3765136589, [1, 0, 0]),
-      kind: 'import',
-      phase: 'abort',
-      reason: 'the state stays as it is: no',
-    },
-    '2c00000000000000367ee5cf8b01000003000000000000000000000000000000010000000a00000001000000cd6c6be0010000000000000000000000000000007468652073746174652073746179732061732069742069733a206e6f',
-  );
-  pin(
-    'Step',
-    {
-      ...header([1, 44], 1700000007759, 1, 1407219, [1, 0, 0]),
-      kind: 'import',
-      phase: 'commit',
-      writes: [
-        'd\t{"tables":[{"name":"t","shape":0,"oldestShape":0,"indexes":[]}],"nextIndexId":0,"dropped":[]}',
-        'rt/sn\u0001\tj10',
-        'nt\t1',
-        'u\t1',
-        'csprogram-1\u0001\t["program-1",2,null,1700000003919,5,["=j10"]]',
-        'csprogram-2\u0001\t["program-2",1,[1,258740887,2],0,1,["!{\\"kind\\":\\"FAILED\\",\\"message\\":\\"the state stays as it is: no\\",\\"name\\":\\"Error\\",\\"rolledBack\\":true}"]]',
-        'h\t[2]',
-        's\t{}',
-        'b\t15',
-      ],
-    },
-    '2c000000000000004f86e5cf8b01000002000000000000000000000000000000010000000a00000001000000f37815000100000000000000000000000000000064097b227461626c6573223a5b7b226e616d65223a2274222c227368617065223a302c226f6c646573745368617065223a302c22696e6465786573223a5b5d7d5d2c226e657874496e6465784964223a302c2264726f70706564223a5b5d7d0a72742f736e01096a31300a6e7409310a7509310a637370726f6772616d2d3101095b2270726f6772616d2d31222c322c6e756c6c2c313730303030303030333931392c352c5b223d6a3130225d5d0a637370726f6772616d2d3201095b2270726f6772616d2d32222c312c5b312c3235383734303838372c325d2c302c312c5b22217b5c226b696e645c223a5c224641494c45445c222c5c226d6573736167655c223a5c227468652073746174652073746179732061732069742069733a206e6f5c222c5c226e616d655c223a5c224572726f725c222c5c22726f6c6c65644261636b5c223a747275657d225d5d0a68095b325d0a73097b7d0a62093135',
-  );
 
   it('mark commands with their keys', () => {
     const call = 'j["add",1]';
@@ -269,7 +234,6 @@ describe('the released messages of defineEngine', () => {
       [refused, { kind: 'refused', answer: refused }],
     ] as const) {
       assert.deepEqual(wire.decodeCheckedCommand(line), command);
-      assert.equal(wire.encodeCheckedCommand(command), line);
     }
   });
 });
@@ -294,8 +258,10 @@ describe('the messages of defineEngine about time', () => {
   );
 
   it('leave a step of a later release undecoded', () => {
-    for (const hex of [step('0e', '00', '00'), step('0a', '04', '00')])
-      assert.deepEqual(decoded(wire.Step, hex), { ok: true, value: { ...blank, kind: 'unknown' } });
+    assert.deepEqual(decoded(wire.Step, step('0e', '00', '00')), {
+      ok: true,
+      value: { ...blank, kind: 'unknown' },
+    });
   });
 
   it('ignore the clock of a hello that is no time, and refuse a hello that is no JSON', () => {

@@ -214,7 +214,7 @@ export class Gateway {
 
   private async call(exchange: Exchange, { engine, streams }: Served, method: string): Promise<void> {
     const { request, response, sender } = exchange;
-    const { name, queries, tables } = engine.description;
+    const { queries } = engine.description;
     const isQuery = queries.includes(method);
     permit(sender, engine.description, isQuery ? 'query' : 'command', method);
     allow(request, isQuery ? ['GET', 'POST'] : ['POST']);
@@ -227,8 +227,6 @@ export class Gateway {
       if (isLive) return { principal, args };
       const { auth } = principal;
       const idempotency = isQuery ? undefined : idempotencyOf(request, idempotencyKey);
-      if (idempotency !== undefined && tables === undefined)
-        throw new Refusal(400, `${name} has a "state": only an engine with tables takes idempotency keys`);
       if (SUSPECT_HEADER in request.headers) await engine.suspect(method, args, auth);
       if (isQuery)
         return this.output.value(response, await engine.query(method, args, callOptionsOf(principal)));

@@ -54,7 +54,7 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
   const paths: Record<string, object> = {};
   const schemas: Record<string, object> = {};
   for (const engine of engines) {
-    const { name, commands, queries, events, tables, resultSchemas = {} } = engine;
+    const { name, commands, queries, events, resultSchemas = {} } = engine;
     for (const method of [...commands, ...queries]) {
       const id = `${name}.${method.replace(/[^\w]/g, (character) => `-${character.charCodeAt(0)}-`)}`;
       const pointer = `#/components/schemas/${id}`;
@@ -75,7 +75,7 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
           post: { ...operation, operationId: `${id}.post`, requestBody: { content }, responses },
         };
       } else {
-        const parameters = tables === undefined ? [] : [{ $ref: '#/components/parameters/IdempotencyKey' }];
+        const parameters = [{ $ref: '#/components/parameters/IdempotencyKey' }];
         const responses = responsesOf('The result.', result);
         paths[path] = { post: { ...operation, parameters, requestBody: { content }, responses } };
       }

@@ -97,8 +97,7 @@ export class ServedEngine {
   async query(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
     const { auth } = options;
     const { queries } = this;
-    if (auth === undefined || this.description.tables === undefined || !queries.turns.isFull(auth.id))
-      return queries.call(name, args, options);
+    if (auth === undefined || !queries.turns.isFull(auth.id)) return queries.call(name, args, options);
     const hasPassed = await this.ping().then(
       () => true,
       () => false,
@@ -113,7 +112,6 @@ export class ServedEngine {
 
   /** @throws Refusal */
   async suspect(method: string, args: readonly unknown[], auth: Identity | undefined): Promise<void> {
-    if (this.description.tables === undefined) return;
     await this.probe(SUSPECT, [method, ...args], { linearizable: false, ...(auth && { auth }) });
   }
 

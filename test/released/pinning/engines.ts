@@ -41,7 +41,8 @@ export const RECEIPT = 'receipt '.repeat(30);
 /** The code of the shop: before its migration, with a faulty one, and with a correct one and actions that succeed. */
 export type Stage = 'first' | 'faulty' | 'corrected';
 
-export function defineTally({ defineEngine }: typeof Define) {
+/** Up to 0.1.11, the releases have stored the tally in this form. */
+function defineStateTally({ defineEngine }: typeof Define) {
   return defineEngine({
     name: 'tally',
     durable: true,
@@ -52,6 +53,27 @@ export function defineTally({ defineEngine }: typeof Define) {
       keep: ({ state }, value: unknown) => void (state.value = value),
     },
     queries: { all: ({ state }) => state },
+  });
+}
+
+export function defineTally(define: typeof Define) {
+  const { defineEngine, table } = define;
+  return defineEngine({
+    name: 'tally',
+    // A busy machine must not fail a command.
+    handlerTimeout: Infinity,
+    tables: { sums: table<number>(), kept: table<unknown>() },
+    upgrade: {
+      from: defineStateTally(define),
+      migrate: ({ sums, value }) => ({ sums, kept: new Map([['value', value]]) }),
+    },
+    commands: {
+      add: ({ sums }, key: string, n: number) => void sums.set(key, (sums.get(key) ?? 0) + n),
+      addLater: ({ after }, ms: number, key: string, n: number): void => void after(ms, 'due', key, n),
+      keep: ({ kept }, value: unknown) => void kept.set('value', value),
+    },
+    internal: { due: ({ sums }, key: string, n: number) => void sums.set(key, (sums.get(key) ?? 0) + n) },
+    queries: { all: ({ sums, kept }) => ({ sums: new Map(sums.entries()), value: kept.get('value') }) },
   });
 }
 

@@ -15,7 +15,6 @@ export const TABLE_ARGS = {
 
 const REFUSALS: Readonly<Record<number, string>> = {
   [CsError.ACCESS]: 'this user may only read, which allows queries but not a look at the rows',
-  [CsError.NOT_SUPPORTED]: 'its data is a "state", and not in tables',
   [CsError.TRY_AGAIN]: 'this node is still loading its data, or building an index',
 };
 

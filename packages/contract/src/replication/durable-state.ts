@@ -49,6 +49,8 @@ export interface DurableData<T> {
    * @param wire the wire version in which the entry was written
    */
   add(entry: T, wire: number): Iterable<undefined> | undefined;
+  /** Called after the last stored entry. May return further steps to run. */
+  loaded?(): Iterable<undefined> | undefined;
   /** Returns false while this node is receiving another node's state. */
   complete(): boolean;
   /** Whether the state is merged after a partition, so that a ring needs no majority. */
@@ -347,6 +349,7 @@ export class DurableState<T> implements Keeper, Disk {
       work = 0;
       yield;
     }
+    yield* data.loaded?.() ?? [];
   }
 
   /** Releases each entry when the next one is requested. */

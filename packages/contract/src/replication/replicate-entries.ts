@@ -35,6 +35,8 @@ export interface ReplicatedEntries<T> {
    * takes long to add, return a generator: the daemon does other work between its steps.
    */
   add(entry: T): unknown;
+  /** @internal Called after the last entry from the disk, before the node joins a ring. Like `add`, it may return a generator. */
+  loaded?(): unknown;
   /**
    * Returns the entries to store, each with a unique key. Required for durable state. After a restart, `add` receives
    * them in key order.
@@ -202,6 +204,7 @@ class EntryTransfer<T> implements Synchroniser {
       compacted: () => state.compacted?.(),
       clear: () => this.load([]),
       add: (entry) => stepsOf(state.add(entry)),
+      loaded: () => stepsOf(state.loaded?.()),
       complete: () => this.held === undefined,
       merged: false,
       track: state.track?.bind(state),

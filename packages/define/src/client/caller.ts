@@ -238,7 +238,7 @@ export class Caller {
     const call = writeValue([name, ...args]);
     if (key === undefined || this.queryNames.has(name)) return call;
     // `migrate` is idempotent by itself, and nodes recognise it only without a key.
-    if (call === MIGRATE_LINE && this.engine.tables !== undefined) return call;
+    if (call === MIGRATE_LINE) return call;
     if (!isIdempotencyKey(key)) throw new TypeError('idempotencyKey must be a string of 1 to 255 characters');
     return encodeKeyedCommand({ call, key, expires });
   }

@@ -91,8 +91,8 @@ export interface CommandContext<
 export type ArgumentSchema = object | true;
 
 /**
- * The argument of `defineEngine` for an engine with `state`. Handlers must be synchronous, and commands may use only
- * their context and their arguments.
+ * The argument of `defineEngine` for an engine with `state`. Such a definition serves only as `upgrade.from`: a node
+ * replays its stored commands, and then converts the state to tables.
  */
 export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old, Secret extends string = never> {
   /**
@@ -104,7 +104,7 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old, Secret exte
   readonly service?: number;
   /**
    * Returns the initial state, which must be a new object that contains only plain data. Commands modify this object in
-   * place. This form of definition is being retired: see docs/reference/sdk-state.md for the way to tables.
+   * place. See docs/reference/sdk-state.md for the way to tables.
    */
   readonly state: () => S;
   /**
@@ -141,16 +141,13 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old, Secret exte
    */
   readonly inject?: I;
   /**
-   * If true, the state is stored on disk and survives a shutdown of all nodes. There is no default, because the stored
-   * state depends on the code of the commands. See docs/reference/sdk-state.md.
+   * Whether the state was stored on disk. If it was, the definition with tables must be durable too.
    */
   readonly durable: boolean;
   /** The version of this definition, from 1 to 255. Default: 1, or the version of `upgrade.from` plus 1. */
   readonly version?: number;
   /**
-   * The previous version of the definition, and a function that converts its state. The previous version keeps running
-   * until the new version is installed on every ring member. All members then migrate the state at the same point in
-   * the message order.
+   * The previous version of the definition, and a function that converts its state.
    */
   readonly upgrade?: {
     readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
@@ -421,8 +418,8 @@ export interface TablesSpec<
    */
   readonly handlerTimeout?: number;
   /**
-   * Converts the data of an earlier definition with `state` into tables. The earlier definition keeps running until a
-   * client calls `migrate`.
+   * Converts the data of an earlier definition with `state` into tables. A node does that when it starts and
+   * finds such data on its disk. See docs/reference/sdk-state.md.
    */
   readonly upgrade?: {
     readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
@@ -450,7 +447,7 @@ export interface EngineDescription {
   readonly commands: readonly string[];
   readonly queries: readonly string[];
   readonly events: readonly string[];
-  /** The names of the tables. Absent for an engine with `state`. */
+  /** The names of the tables. Absent for a definition with `state`. */
   readonly tables?: readonly string[];
   /**
    * The number of parameters of each command and query. The count excludes the context, and stops before the first

@@ -18,16 +18,16 @@ import {
   type Failure,
 } from '../wire/index.js';
 
-/* How a line becomes a call of a handler, and its result an answer: the same with tables and with `state`. */
+/* How a line becomes a call of a handler, and its result an answer. */
 
 const MAX_ERROR_DATA_CHARS = 10_000;
 
 export type Emitted = readonly [name: string, line: string];
 
-/** What handlers get from their node. Nothing that it returns reaches a `state`. */
+/** What handlers get from their node. */
 export interface HandlerEnvironment {
   injected(version: Version): object;
-  /** Returns an id for an action. Only an engine with tables has actions. */
+  /** Returns an id for an action. */
   randomId(): string;
   /**
    * Reports that a handler has thrown.
@@ -45,8 +45,8 @@ export interface Invocation {
 }
 
 /**
- * `lossless` also refuses an argument of which its schema would drop a field. `replica` is for a call that every member
- * validates.
+ * `lossless` also refuses an argument of which its schema would drop a field. `replica` is for a call in the journal
+ * of a `state`.
  */
 export type Validation = 'none' | 'schema' | 'lossless' | 'replica';
 
@@ -75,11 +75,7 @@ export function resolve(
   try {
     const handler = (kind === 'query' ? version.queries : version.commands).get(name);
     if (handler === undefined)
-      throw new TypeError(
-        version.tables === undefined
-          ? `version ${version.number} is in force, and has no such ${kind}`
-          : `the code of this node has no such ${kind === 'query' ? kind : 'command'}`,
-      );
+      throw new TypeError(`the code of this node has no such ${kind === 'query' ? kind : 'command'}`);
     if (handler.internal && kind === 'command') throw new TypeError('the command is internal');
     if (auth !== undefined && handler.check === undefined && args.length > 0)
       throw new TypeError('end users cannot pass arguments, because "schemas" has no entry for this call');

@@ -13,13 +13,8 @@ const EFFECTS = new Map<unknown, readonly PropertyKey[]>([
 /**
  * The injected objects as commands and queries get them. A method with a side effect throws, because the effect would
  * not be rolled back with the command, and would be repeated whenever the command runs again.
- * @param admitsEffect is asked for each such call, and returns true if the call has to take its course nevertheless
  */
-export function injectedForHandlers(
-  version: Version,
-  environment: HandlerEnvironment,
-  admitsEffect?: () => boolean,
-): object {
+export function injectedForHandlers(version: Version, environment: HandlerEnvironment): object {
   const descriptors = Object.getOwnPropertyDescriptors(environment.injected(version));
   for (const [key, token] of Object.entries(version.spec.inject ?? {})) {
     const service: unknown = descriptors[key]?.value;
@@ -29,7 +24,7 @@ export function injectedForHandlers(
       const member: unknown = Reflect.get(service, name);
       if (typeof member !== 'function') return member;
       return (...args: unknown[]): unknown => {
-        if (effects.includes(name) && admitsEffect?.() !== true) throw sideEffect(`${key}.${name}`);
+        if (effects.includes(name)) throw sideEffect(`${key}.${name}`);
         return member.apply(service, args);
       };
     };

@@ -1,6 +1,6 @@
 /*
  * A fast path for devalue's format, in which a value is a list of its parts, and a container holds the positions of its
- * own parts. It can write exactly the bytes that devalue writes, because idempotency keys and engines with a state digest
+ * own parts. It can write exactly the bytes that devalue writes, because idempotency keys and stored journals digest
  * them. It leaves rare values to devalue.
  */
 import { prototypeOf } from './prototype.js';

@@ -61,7 +61,7 @@ export interface QueryRequest {
   readonly linearizable: boolean;
   /**
    * What the node does instead of waiting for a barrier or an unsafe write: it answers with `Deferred`, or reads the last
-   * safe version. An engine with a `state` waits all the same.
+   * safe version.
    */
   readonly onUnsafe?: (typeof ON_UNSAFE)[number];
 }

@@ -284,8 +284,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     await install(withMore({ version: 2 }), [3]);
     assert.deepEqual(logged(c, /desk is suspended: nodes 1 2 use version 1/), [3]);
     code.set(3, defineEngine({ name: 'desk', durable: true, state: () => ({}), commands: {} }));
-    c.restart(3);
-    assert.ok(await c.runUntil(() => c.alive(3) === undefined));
+    assert.throws(() => c.restart(3), /desk is defined with a "state"/);
     code.clear();
     c.start(3);
     await c.settled();

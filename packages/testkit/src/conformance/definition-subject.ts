@@ -23,7 +23,7 @@ export interface DefinitionSubject<
    */
   readonly folder?: string | URL;
   /**
-   * The release of the engine that is in production. If the engine has tables, the suite tests an upgrade from that
+   * The release of the engine that is in production. The suite tests an upgrade from that
    * release and a rollback to it. By default, the current release is used for both sides.
    */
   readonly earlier?: {

@@ -49,13 +49,13 @@ export function engineConformance(
 ): readonly Demand[] {
   if (!('definition' in subject)) return demandsOn(subject);
   const errors: unknown[] = [];
-  let demands = demandsOn(subjectOf(subject, (error) => errors.push(error)));
-  // A transaction runs on one node, so it need not be deterministic.
-  if (subject.definition.tables !== undefined)
-    demands = [
-      ...demands.filter(({ title }) => title !== DETERMINISTIC),
-      { title: 'rolls out node by node, rolls back, and migrates', run: () => rollsOutAndBack(subject) },
-    ];
+  const demands = [
+    // A transaction runs on one node, so it need not be deterministic.
+    ...demandsOn(subjectOf(subject, (error) => errors.push(error))).filter(
+      ({ title }) => title !== DETERMINISTIC,
+    ),
+    { title: 'rolls out node by node, rolls back, and migrates', run: () => rollsOutAndBack(subject) },
+  ];
   return demands.map(({ title, run }) => ({
     title,
     run: async () => {

@@ -206,8 +206,7 @@ export class EngineInspector implements AsyncDisposable {
   }
 
   /**
-   * Returns the engine's time and the clocks of its nodes. This method also works for an engine with `state`,
-   * and for read-only users.
+   * Returns the engine's time and the clocks of its nodes. This method also works for read-only users.
    */
   async clock(): Promise<ClockReport> {
     return (await this.connection.call(RequestId.clock, empty, undefined, JsonResponse)) as ClockReport;
