@@ -57,6 +57,13 @@ export function definedLedger(durable: boolean) {
     queries: {
       all: ({ values }) => Array.from(values.entries(), ([, value]) => value),
       fail: ({ timers }) => failSoon(timers),
+      // The time limit of a query does not cover its timer, which only the watchdog can stop.
+      loop: ({ timers }) =>
+        timers
+          .timer(() => {
+            for (;;);
+          })
+          .start(0),
     },
   });
 }
