@@ -210,7 +210,7 @@ export class Rollout {
   private synchronise(): void {
     const members = [...this.members.values()];
     for (const { peers } of members) peers.init({ ring: { representative: 1, sequence: 4 } } as never);
-    for (const { peers } of members) peers.announce(false);
+    for (const { peers } of members) peers.announce();
     for (const { admission } of members) admission.update(this.isCurrent);
   }
 }

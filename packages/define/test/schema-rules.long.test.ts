@@ -9,7 +9,7 @@ import { z } from 'zod';
 import * as mini from 'zod/mini';
 import { fitOf } from '../dist/definition/row-fit.js';
 import { argumentCheck, resultCheck } from '../dist/definition/schemas.js';
-import { agreed, started } from './defined-engines.js';
+import { started } from './defined-engines.js';
 import { database } from './one-table.js';
 
 const ADA = { name: 'Ada', passwordHash: 'x' };
@@ -279,30 +279,8 @@ describe('a JSON Schema', () => {
   });
 });
 
-describe('the schemas of an engine with state', () => {
-  it('apply all rules, and only the rules of 0.1.10 where every member validates a call', async () => {
-    const Price = { multipleOf: 0.01 };
-    const Url = z.string().transform((text) => new URL(text));
-    const shop = defineEngine({
-      name: 'shop',
-      durable: false,
-      state: () => ({ prices: [] as number[] }),
-      schemas: { add: [Price], addFrom: [Price, Url], addPositive: [Positive, Url] },
-      commands: {
-        add: ({ state }, price: number) => state.prices.push(price),
-        addFrom: ({ state }, price: number, _: string) => state.prices.push(price),
-        addPositive: ({ state }, price: number, _: string) => state.prices.push(price),
-      },
-    });
-    const c = await started([shop], { nodes: 2 });
-    const client = c.use(shop, 1);
-    await client.add(19.99);
-    // A URL cannot be sent, so each member runs the schemas, and one with 0.1.10 would refuse this price.
-    await assert.rejects(client.addFrom(19.99, 'https://example.org'), /multiple of 0.01/);
-    await client.addFrom(20, 'https://example.org');
-    await assert.rejects(client.addPositive(-5, 'https://example.org'), /above 0/);
-    assert.deepEqual(await agreed(c, shop), { prices: [19.99, 20] });
-    // These are calls that a node with 0.1.10 has accepted.
+describe('the schemas of a call in the journal of a state', () => {
+  it('apply only the rules under which it was accepted', () => {
     const args = [-5, new Date(5)];
     assert.deepEqual(argumentCheck([Positive, { type: 'object' }])(args, false, 'replica'), args);
   });

@@ -49,6 +49,8 @@ export interface EngineSource {
   readonly version: number;
   /** The URLs of the module that called `defineEngine`, and of the modules further up the stack. */
   readonly modules: readonly string[];
+  /** How many definitions of this version the same modules have created before. Absent for the first. */
+  readonly ordinal?: number;
 }
 
 /** One version of an engine's code. */

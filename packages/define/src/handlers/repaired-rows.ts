@@ -109,7 +109,7 @@ export function load(
       const row = upgradeRow(schema, given, shape);
       addDefaults(schema.fit?.defaults, row);
       const stored = table.stored(key);
-      if (stored !== undefined && attempt(() => isDeepStrictEqual(readRow(schema, stored), row)))
+      if (stored !== undefined && attempt(() => isDeepStrictEqual(readRow(table.schema, stored), row)))
         counts.unchanged++;
       else if (stored !== undefined && !replace) {
         // This row is not written, so its unknown fields are not listed as kept.

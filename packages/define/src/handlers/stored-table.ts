@@ -86,12 +86,15 @@ export class StoredTable {
     return (this.knownRenames ??= initialRenames(this.writes, this.catalog, schema));
   }
 
-  /** Says which value of the row handlers would miss if this code has renamed a field, or returns undefined. */
-  renameIn(stored: string): string | undefined {
+  /**
+   * Says which value of the row handlers would miss if this code has renamed a field, or returns undefined.
+   * @param changed returns the row as a repair would leave it
+   */
+  renameIn(stored: string, changed = (row: unknown) => row): string | undefined {
     const { renames, schema } = this;
     return renames.length === 0
       ? undefined
-      : attempt(() => renameIn(schema, renames, decodeRow(schema, stored)));
+      : attempt(() => renameIn(schema, renames, changed(decodeRow(schema, stored))));
   }
 
   /** Returns why the stored row does not fit this code, or undefined if it does. */

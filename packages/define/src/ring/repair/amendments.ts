@@ -26,11 +26,15 @@ export function mergingLoad(
   const { table, change } = amendment;
   if (!isPlainObject(change)) throw new InvalidCallError('the fields to merge are an object');
   const schema = schemaNamed(declared, transaction.catalog, table);
+  const open = transaction.open(schema);
   const rows = matching(transaction, schema, amendment).map(({ key, stored }) =>
     refusing((): LoadedRow => {
-      const row = readRow(schema, stored);
+      const row = readRow(open.schema, stored);
       if (!isPlainObject(row))
         throw new TypeError(`a row of ${table} is no object, so it has no fields to change`);
+      // The merged row would otherwise store a default in place of a value that may only have been renamed.
+      const rename = open.renameIn(stored, (old) => merged(old as Fields, change));
+      if (rename !== undefined) throw new TypeError(rename);
       return [key, merged(row, change)];
     }),
   );
@@ -45,7 +49,7 @@ function matching(
   if (!Array.isArray(keys) || !Array.isArray(where))
     throw new InvalidCallError('the keys and the conditions are lists');
   const table = transaction.open(schema);
-  const matches = where.length === 0 ? () => true : matcherOf(schema, where);
+  const matches = where.length === 0 ? () => true : matcherOf(table.schema, where);
   return keys.flatMap((key: unknown) => {
     const encoded = refusing(() => encodeKey(key));
     const stored = table.stored(encoded);

@@ -7,6 +7,7 @@ import { encodeKey } from '../../storage/keys.js';
 import { writeLine } from '../../storage/keyspace.js';
 import { allSchemas, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
 import { indexValues, mustBeUnique } from '../../definition/index-values.js';
+import { withRecordedDefaults } from '../../definition/recorded-defaults.js';
 import { valueTypeOf } from '../../definition/value-types.js';
 import { mergingLoad } from './amendments.js';
 import { MAX_REASON_CHARS, search, searchUnfit } from './search.js';
@@ -131,9 +132,10 @@ export class Inspections {
   private snapshotOfAll(client: Client): HeldTable[] {
     const { store, catalog } = this.replica.tables;
     const parts: SnapshotPart[] = [];
-    const tables = allSchemas(this.runtime.schemas, catalog).map((schema): HeldTable => {
+    const tables = allSchemas(this.runtime.schemas, catalog).map((declared): HeldTable => {
+      const stored = named(catalog.tables, declared.storedAs);
+      const schema = withRecordedDefaults(declared, stored);
       const { name, storedAs, shape, key, migrations, fit } = schema;
-      const stored = named(catalog.tables, storedAs);
       const prefix = validRowPrefix(stored ?? { name: storedAs });
       const isBehind = (stored?.oldestShape ?? 0) < migrations.length;
       parts.push({ prefix, migrated: isBehind ? schema : undefined });

@@ -3,7 +3,7 @@ import { attempt } from '@coterie/contract';
 import { indexKeys } from '../../handlers/index-view.js';
 import { pageOf, rowOrderOf } from '../../handlers/key-range.js';
 import type { OpenTable } from '../../handlers/open-table.js';
-import { faultOf, readRow } from '../../handlers/fitting.js';
+import { readRow } from '../../handlers/fitting.js';
 import { storedRow } from '../../handlers/rows.js';
 import type { Transaction } from '../../handlers/transaction.js';
 import type { Inspection } from '../../wire/index.js';
@@ -61,7 +61,7 @@ export function searchUnfit(
 ): KeyPage & { reasons: string[] } {
   const reasons: string[] = [];
   const found = slice(transaction, table, undefined, page, hasTime, (key, stored) => {
-    const fault = faultOf(table.schema, key, stored);
+    const fault = table.faultOf(key, stored);
     return fault !== undefined && reasons.push(fault.slice(0, MAX_REASON_CHARS)) > 0;
   });
   return { ...found, reasons };

@@ -12,7 +12,7 @@ export function isCursorKeyOutdated(keyspace: Keyspace): boolean {
 }
 
 /** Turns encryption on. A stored secret is kept, so that the cursors that it has encrypted stay valid. */
-export function updateCursorKey(batch: Batch, _peers?: unknown): void {
+export function updateCursorKey(batch: Batch): void {
   const { writes, runtime, catalog, now } = batch;
   if (!isCursorKeyOutdated(writes)) return;
   const newSecret = (): string => Array.from({ length: 4 }, () => runtime.environment.randomId()).join('');
