@@ -7,11 +7,13 @@ import { encodeKey } from '../../storage/keys.js';
 import { writeLine } from '../../storage/keyspace.js';
 import { allSchemas, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
 import { indexValues, mustBeUnique } from '../../definition/index-values.js';
+import { withRecordedDefaults } from '../../definition/recorded-defaults.js';
 import { valueTypeOf } from '../../definition/value-types.js';
 import { mergingLoad } from './amendments.js';
 import { MAX_REASON_CHARS, search, searchUnfit } from './search.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { readRow } from '../../handlers/fitting.js';
+import { SLICE_MS } from '../../handlers/query-job.js';
 import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import { Transaction } from '../../handlers/transaction.js';
@@ -130,9 +132,10 @@ export class Inspections {
   private snapshotOfAll(client: Client): HeldTable[] {
     const { store, catalog } = this.replica.tables;
     const parts: SnapshotPart[] = [];
-    const tables = allSchemas(this.runtime.schemas, catalog).map((schema): HeldTable => {
+    const tables = allSchemas(this.runtime.schemas, catalog).map((declared): HeldTable => {
+      const stored = named(catalog.tables, declared.storedAs);
+      const schema = withRecordedDefaults(declared, stored);
       const { name, storedAs, shape, key, migrations, fit } = schema;
-      const stored = named(catalog.tables, storedAs);
       const prefix = validRowPrefix(stored ?? { name: storedAs });
       const isBehind = (stored?.oldestShape ?? 0) < migrations.length;
       parts.push({ prefix, migrated: isBehind ? schema : undefined });
@@ -169,10 +172,13 @@ export class Inspections {
           refusing(() => encodeKey(inspection.key)),
         ),
       ];
+    // The time limit runs in real time, also in a simulation.
+    const until = performance.now() + SLICE_MS;
+    const hasTime = (): boolean => performance.now() < until;
     const { keys, ...rest } =
       inspection.kind === 'find'
-        ? search(transaction, table, inspection)
-        : searchUnfit(transaction, table, inspection);
+        ? search(transaction, table, inspection, hasTime)
+        : searchUnfit(transaction, table, inspection, hasTime);
     return [{ shape: schema.shape, ...rest }, keys.map((key) => lineOf(table, key)).join('\n')];
   }
 
