@@ -197,6 +197,8 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         'deleted the row 7',
         'run the internal command move',
         'imported 50 rows',
+        "begun to import rows into users from 'new.jsonl'",
+        "changed 1 rows of users from 'the standard input'",
       ])
         assert.ok(deployment.log(1).includes(`an administrator has ${what}`), what);
       await deployment.status(1, /All is well\./);

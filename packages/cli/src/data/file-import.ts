@@ -44,11 +44,11 @@ export interface ImportResult {
 export async function importFile(admin: EngineAdmin, options: FileImportOptions): Promise<ImportResult> {
   const { engine, table, input, flags } = options;
   const { 'dry-run': dryRun = false, 'keep-unknown': keepUnknown, replace = false } = flags;
-  const rowType = (await admin.rowType(table)) ?? {};
+  const rowType = await admin.rowType(table);
   const { storedAs = table, key: declaredKey } = (await describedTable(admin, table)) ?? {};
   const badRows = new BadRows();
   const onBadRow = dryRun ? (...errors: LineError[]) => badRows.add(...errors) : undefined;
-  const shared = { dryRun, onBadRow };
+  const shared = { dryRun, onBadRow, source: input.name };
   const job =
     flags.merge === true
       ? new TableMerge(admin, table, shared)

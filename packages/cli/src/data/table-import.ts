@@ -21,6 +21,8 @@ export interface ImportOptions {
   readonly replace: boolean;
   readonly dryRun: boolean;
   readonly keepUnknown?: boolean | undefined;
+  /** The name of the file, for the node's log. */
+  readonly source?: string | undefined;
   /** How the lines of an export name this table. Only these lines keep unknown fields without `keepUnknown`. */
   readonly exportedName?: string | undefined;
   /** Helps to explain why a row is refused. */
@@ -144,13 +146,13 @@ export class TableImport {
   }
 
   private async write(rows: readonly NumberedRow[]): Promise<LoadCounts> {
-    const { replace, keepUnknown } = this.options;
+    const { replace, keepUnknown, source } = this.options;
     if (rows.some((row) => this.isForeign(row))) {
       const trial = await this.admin.tryLoad(this.table, rows, { replace });
       const [fault] = (await this.foreignFaults(rows, trial)).values();
       if (fault !== undefined) throw fault;
     }
-    return this.admin.load(this.table, rows, { replace, keepUnknown });
+    return this.admin.load(this.table, rows, { replace, keepUnknown, source });
   }
 
   /** Whether the node would let the row keep unknown fields, although it must not. */

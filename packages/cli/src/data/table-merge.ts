@@ -32,7 +32,7 @@ export class TableMerge {
   constructor(
     private readonly admin: Pick<EngineAdmin, 'amend' | 'tryAmend'>,
     private readonly table: string,
-    private readonly options: Pick<ImportOptions, 'dryRun' | 'onBadRow'>,
+    private readonly options: Pick<ImportOptions, 'dryRun' | 'onBadRow' | 'source'>,
   ) {}
 
   get rows(): number {
@@ -52,11 +52,14 @@ export class TableMerge {
 
   private async write(rows: readonly NumberedRow[]): Promise<void> {
     const { admin, table, counts } = this;
+    const { source } = this.options;
     const skipped: unknown[] = [];
     await inWindows(rows, WRITE_WINDOW, async ({ line, key, row }) => {
-      const changed = await admin.amend(table, [key], [], row as object).catch((error: unknown) => {
-        throw new LineError(line, reasonOf(error));
-      });
+      const changed = await admin
+        .amend(table, [key], [], row as object, { source })
+        .catch((error: unknown) => {
+          throw new LineError(line, reasonOf(error));
+        });
       if (changed === 0) skipped.push(key);
       else counts.replaced++;
     });
