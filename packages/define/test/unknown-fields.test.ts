@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { table, type EngineTable } from '@coterie/sdk/define';
+import { type } from 'arktype';
+import * as v from 'valibot';
 import { z } from 'zod';
+import * as mini from 'zod/mini';
+import { z as z3 } from 'zod/v3';
 import { schemasOf } from '../dist/definition/table-schema.js';
 import { TableView } from '../dist/handlers/table-view.js';
 import { Transaction } from '../dist/handlers/transaction.js';
@@ -99,6 +103,60 @@ describe('A strict part of a schema', () => {
       assert.throws(() => changed(schema, stored, (row) => (partOf(row).pin = 1)), /\/pin is unknown/);
       assert.throws(() => changed(schema, stored, (row) => (partOf(row).n = 'x')), /must be number/);
     }
+  });
+
+  const ZStrict = z.strictObject({ n: z.number() });
+  const LIBRARIES = {
+    Valibot: v.strictObject({ n: v.number() }),
+    'a pipe of Valibot': v.pipe(
+      v.strictObject({ n: v.number() }),
+      v.check(({ n }) => n > 0),
+    ),
+    'Zod Mini': mini.strictObject({ n: mini.number() }),
+    'Zod 3': z3.object({ n: z3.number() }).strict(),
+    ArkType: type({ n: 'number', '+': 'reject' }),
+    'a named object of Zod': ZStrict.meta({ id: 'Strict' }),
+    'a lazy schema': z.lazy(() => ZStrict),
+    'a union': z.union([ZStrict, z.strictObject({ text: z.string() })]),
+    'a reference': { $ref: '#/$defs/Strict', $defs: { Strict } },
+    unevaluatedProperties: { allOf: [objectOf({ n: { type: 'number' } })], unevaluatedProperties: false },
+  };
+  for (const [name, schema] of Object.entries(LIBRARIES))
+    it(`keeps the unknown fields of a stored row and refuses new ones with ${name}`, () => {
+      const stored = { n: 1, fax: 1 };
+      assert.deepEqual(
+        changed(schema, stored, (row) => row.n++),
+        { n: 2, fax: 1 },
+      );
+      assert.throws(() => changed(schema, stored, (row) => (row.pin = 1)), /pin/);
+      assert.throws(() => changed(schema, stored, (row) => (row.n = 'x')), /\bn\b/);
+    });
+
+  it('keeps unknown fields within any container, as an object that is not strict does', () => {
+    for (const Part of [ZStrict.meta({ id: 'Part' }), z.object({ n: z.number() })]) {
+      const places: [z.ZodType, (part: object) => unknown, (value: Any) => Any][] = [
+        [Part, (part) => part, (value) => value],
+        [z.record(z.string(), Part), (part) => ({ key: part }), (value) => value.key],
+        [z.tuple([z.number(), Part]), (part) => [1, part], (value) => value[1]],
+        [z.map(z.string(), Part), (part) => new Map([['key', part]]), (value) => value.get('key')],
+        [z.set(Part), (part) => new Set([part]), (value) => [...value][0]],
+      ];
+      for (const [container, around, partOf] of places) {
+        const [schema, stored] = [z.object({ value: container }), { value: around({ n: 1, fax: 1 }) }];
+        assert.deepEqual(
+          changed(schema, stored, (row) => partOf(row.value).n++),
+          { value: around({ n: 2, fax: 1 }) },
+        );
+        assert.throws(() => changed(schema, stored, (row) => (partOf(row.value).pin = 1)), /pin/);
+      }
+    }
+  });
+
+  it('hides no field that another branch of its union declares', () => {
+    const schema = z.union([ZStrict, ZStrict.extend({ extra: z.number() })]);
+    const stored = { n: 1, extra: 1, fax: 1 };
+    assert.deepEqual(changed(schema, stored), stored);
+    assert.throws(() => changed(schema, stored, (row) => (row.extra = 'x')), /extra/);
   });
 
   it('keeps the unknown fields of a row that is replaced without being read, only at their own places', () => {

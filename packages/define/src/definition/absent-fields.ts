@@ -1,6 +1,6 @@
-import { describeSchema, type Part } from './description.js';
+import { describeSchema } from './description.js';
 import type { ArgumentSchema } from './spec.js';
-import { wrappedBy } from './structure.js';
+import { wrappedBy, type Part } from './structure.js';
 
 /** Returns the test for whether a schema admits no row with a field. It is false wherever that is uncertain. */
 export function absentFields(schema: ArgumentSchema): (name: string) => boolean {

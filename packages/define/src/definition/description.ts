@@ -7,13 +7,13 @@ import { types } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { arktype } from './libraries/arktype.js';
 import { jsonSchemaReader } from './libraries/json-schema.js';
-import type { Level, Reader } from './libraries/reader.js';
+import type { Reader } from './libraries/reader.js';
 import { valibot } from './libraries/valibot.js';
 import { zod } from './libraries/zod.js';
 import { zod3 } from './libraries/zod3.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
-import { isPlainObject } from './structure.js';
+import { isPlainObject, type Part, type Rules } from './structure.js';
 import { checkOf } from './value-check.js';
 
 /** A function may build a recursive schema anew at each level. Beyond these limits, its parts count as hidden. */
@@ -26,15 +26,6 @@ const READERS: Readonly<Record<string, readonly Reader<object>[]>> = {
 };
 /** A bound function shows no source, and the libraries keep the form of `normalize` in a closure. */
 const HIDING_SOURCE = /^function \(\) \{ \[native code\]|\.normalize\([\w$]+\)/;
-
-/** Text that is equal in each process that runs the same code, around the parts that it refers to. */
-export type Rules = string | Part | readonly Rules[] | ReadonlySet<Rules>;
-
-/** A node of a description. The parts of a recursive schema form a cycle. */
-export interface Part extends Level<Part> {
-  readonly rules: Rules;
-  readonly check: (value: unknown) => unknown;
-}
 
 export interface Description {
   readonly root: Part;
@@ -50,7 +41,9 @@ export function describeSchema(schema: ArgumentSchema): Description {
   const reader = Object.hasOwn(READERS, vendor) && READERS[vendor]!.find((each) => each.isNode(schema));
   if (reader) return describe(schema, reader);
   const convert = (): object => jsonSchemaOf(schema);
-  return { ...describe(...jsonSchemaReader(convert(), convert)), hidesRules: true };
+  // Another library may write a JSON Schema that ajv refuses.
+  const described = attempt(() => describe(...jsonSchemaReader(convert(), convert)));
+  return { ...(described ?? describeSchema(true)), hidesRules: true };
 }
 
 function describe<Node extends object>(root: Node, reader: Reader<Node>): Description {

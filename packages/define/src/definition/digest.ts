@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { Description, Part, Rules } from './description.js';
+import type { Description } from './description.js';
+import type { Part, Rules } from './structure.js';
 
 /**
  * Returns a hash of the rules of all parts, which does not depend on whether equal parts are one object or several.

@@ -29,8 +29,8 @@ export type RowCheck = (
  */
 export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): RowCheck {
   const check = storableCheck(schema);
-  // Only the JSON Schema counts here, so that a Valibot table that could be declared before still can.
-  const lacks = absentFields(jsonSchemaOf(schema) as ArgumentSchema);
+  // Without a JSON Schema nothing is refused, so that a Valibot table that could be declared before still can.
+  const lacks = absentFields('properties' in jsonSchemaOf(schema) ? schema : true);
   const unknown = indexed.find((field) => lacks(field) && lacks(field.split('.')[0]!));
   if (unknown !== undefined) throw new TypeError(`it lacks the indexed field ${unknown}`);
   const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];

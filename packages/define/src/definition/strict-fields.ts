@@ -3,8 +3,8 @@
  * gets the row without those fields.
  */
 import { types } from 'node:util';
-import type { Description, Part } from './description.js';
-import { isPlainObject, layerOf, layersOf } from './structure.js';
+import type { Description } from './description.js';
+import { isPlainObject, layerOf, layersOf, type Part } from './structure.js';
 
 type IsKept = (path: readonly string[]) => boolean;
 

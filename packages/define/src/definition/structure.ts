@@ -1,6 +1,6 @@
 /* Answers questions about the structure of a described schema. */
 import { prototypeOf } from '../wire/prototype.js';
-import type { Part } from './description.js';
+import type { Level } from './libraries/reader.js';
 
 /** Stands for each item of an array. */
 export const EACH = 0;
@@ -8,6 +8,15 @@ export const EACH = 0;
 const MAX_PLACES = 10_000;
 
 export type Path = readonly (string | typeof EACH)[];
+
+/** Text that is equal in each process that runs the same code, around the parts that it refers to. */
+export type Rules = string | Part | readonly Rules[] | ReadonlySet<Rules>;
+
+/** A node of a description. The parts of a recursive schema form a cycle. */
+export interface Part extends Level<Part> {
+  readonly rules: Rules;
+  readonly check: (value: unknown) => unknown;
+}
 
 /** A part that describes a value, or may do so. */
 export interface Layer {

@@ -1,8 +1,8 @@
 /* Finds the types that a schema wants, so that a tool can convert text to them. The schema still checks each row. */
 import type { ValueType } from '../wire/repair-types.js';
-import { describeSchema, type Part } from './description.js';
+import { describeSchema } from './description.js';
 import type { ArgumentSchema } from './spec.js';
-import { arrayItemOf, defaultOf, demands } from './structure.js';
+import { arrayItemOf, defaultOf, demands, type Part } from './structure.js';
 
 /** A schema may be recursive. Beyond these limits, a type counts as unknown. */
 const MAX_DEPTH = 12;

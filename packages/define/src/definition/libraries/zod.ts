@@ -95,7 +95,10 @@ function structureOf(node: Node['_zod']): Omit<Level<Node>, 'rules'> | undefined
     case 'intersection':
       return { all: [def.left, def.right] };
     case 'pipe':
-      return def.in._zod.def.type === 'transform' ? { inner: def.out } : { inner: def.in, all: [def.out] };
+      // Zod calls each field with `preprocess` optional, because its function could provide a value.
+      return def.in._zod.def.type === 'transform'
+        ? { inner: def.out, isOptional: undefined }
+        : { inner: def.in, all: [def.out] };
     case 'lazy':
       return { inner: targetOf(def.getter) };
     case 'default':
