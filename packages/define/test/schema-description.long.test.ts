@@ -177,12 +177,11 @@ describe('A schema that hides a rule', () => {
     assert.deepEqual(defaultsOf(schemaOf(1)), ['b=1']);
   });
 
-  it('is one whose bound is the moment of its start, which leaves the digest equal', () => {
-    const now = new Date().getTime();
-    const [first, second] = [now - 1, now - 2].map((time) => fit(z.date().max(new Date(time))));
-    assert.deepEqual([first!.digest, first!.hidesRules], [second!.digest, true]);
-    for (const days of [-1, 1])
-      assert.equal(fit(z.date().max(new Date(now + days * 86_400_000))).hidesRules, false);
+  it('is one whose bound is computed from the moment of its start, which leaves the digest equal', () => {
+    const boundAt = (time: string) => fit(z.date().max(new Date(`2009-01-09T${time}Z`)));
+    const [first, second] = [boundAt('18:00:01.234'), boundAt('18:05:00.567')];
+    assert.deepEqual([first.digest, first.hidesRules], [second.digest, true]);
+    for (const time of ['00:00:00.000', '23:59:59.999']) assert.equal(boundAt(time).hidesRules, false);
   });
 });
 

@@ -19,6 +19,7 @@ import { checkOf } from './value-check.js';
 /** A function may build a recursive schema anew at each level. Beyond these limits, its parts count as hidden. */
 const MAX_DEPTH = 100;
 const MAX_PARTS = 10_000;
+const DAY_MS = 86_400_000;
 const READERS: Readonly<Record<string, readonly Reader<object>[]>> = {
   zod: [zod, zod3],
   valibot: [valibot],
@@ -101,7 +102,9 @@ function textOf(value: object): string | undefined {
   if (typeof value === 'function') return Function.prototype.toString.call(value);
   if (types.isRegExp(value)) return String(value);
   if (!types.isDate(value)) return undefined;
-  // A bound such as `max(new Date())` is another one at each start.
-  const isStart = value.getTime() >= Date.now() - process.uptime() * 1000 && value.getTime() <= Date.now();
-  return isStart ? undefined : `Date ${value.getTime()}`;
+  // A bound such as "18 years ago" differs at each start, so that the members would never agree on a digest. It has the
+  // milliseconds of that start, whereas a fixed bound is the first or the last millisecond of a second.
+  const time = value.getTime();
+  const isFixed = Math.abs(time) < DAY_MS || time % 1000 === 0 || (time + 1) % 1000 === 0;
+  return isFixed ? `Date ${time}` : undefined;
 }
