@@ -47,7 +47,8 @@ describe('The local dependencies of an added tarball', () => {
       name: 'prices',
       version: '1.0.0',
       dependencies: { other: '^1.0.0' },
-      peerDependencies: { tax: '1.0.0' },
+      coterieLibraries: { tax: '1.0.0' },
+      peerDependencies: { tax: '*' },
       peerDependenciesMeta: { tax: { optional: true } },
     });
   });

@@ -30,6 +30,15 @@ interface LocalDependency {
   readonly path: string;
 }
 
+/** The package.json of a repacked tarball. */
+interface Repacked extends PackageJson {
+  /**
+   * The exact version of each library among the peers. The peers' own ranges stay `*`, because npm drops a package if
+   * one command upgrades both that package and the peer that it has pinned.
+   */
+  coterieLibraries?: Dependencies;
+}
+
 /** The versions of a package that another one accepts. */
 interface Demand {
   readonly dependent: string;
@@ -136,8 +145,9 @@ function isVendored(name: string, project: string): boolean {
 }
 
 function demandsOf(dependent: string, project: string): Demand[] {
-  const { peerDependencies = {} } = listedPackage(dependent, project) ?? {};
-  return Object.entries(peerDependencies).map(([name, range]) => ({ dependent, name, range }));
+  const json: Repacked | undefined = listedPackage(dependent, project);
+  const ranges = { ...json?.peerDependencies, ...json?.coterieLibraries };
+  return Object.entries(ranges).map(([name, range]) => ({ dependent, name, range }));
 }
 
 function refuseConflict(request: Request, demands: readonly Demand[]): void {
@@ -184,10 +194,11 @@ function find({ name, path }: LocalDependency, dependent: Request, project: stri
 }
 
 /** The peers are optional, so that no package manager asks a registry for a private name. */
-function withPeers(files: readonly PackedFile[], json: PackageJson, peers: Dependencies): Buffer {
+function withPeers(files: readonly PackedFile[], json: Repacked, peers: Dependencies): Buffer {
   for (const [name, range] of Object.entries(peers)) {
     delete json.dependencies?.[name];
-    (json.peerDependencies ??= {})[name] = range;
+    if (range !== '*') (json.coterieLibraries ??= {})[name] = range;
+    (json.peerDependencies ??= {})[name] = '*';
     (json.peerDependenciesMeta ??= {})[name] = { optional: true };
   }
   const data = Buffer.from(textOfJson(json));
