@@ -32,6 +32,8 @@ export { availableMemory, systemMemory } from './system/system-memory.js';
 
 // For the files that users write
 export { decodeText, isMisdecoded, NOT_TEXT } from './system/decode-text.js';
+export { isOfProxmox } from './system/is-of-proxmox.js';
+export { isInPrivateFolder } from './system/private-folder.js';
 
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/contract';
-import { decodeText } from '@coterie/contract/host';
+import { decodeText, isOfProxmox } from '@coterie/contract/host';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { Loaded, LoadInput, SourceFile } from '../configuration.js';
 import { declarationsOf, type Installed } from '../installed.js';
@@ -62,7 +62,7 @@ export async function readConfiguration(
     ...sources,
     strict,
     withholds,
-    isOfProxmox: isOfProxmox(resolve(place.config, '..')),
+    isOfProxmox: isOfProxmox(place.config),
     // Only the daemon states a purpose.
     sources: settingSources(dirname(place.config), options.purpose !== undefined),
     host: await readHost(namesToResolve(sources), options),
@@ -79,12 +79,6 @@ export async function readConfiguration(
  */
 export function textOf(bytes: Buffer): Pick<SourceFile, 'text' | 'isLegacy'> {
   return isUtf8(bytes) ? { text: decodeText(bytes) } : { text: bytes.toString('latin1'), isLegacy: true };
-}
-
-/** Proxmox VE keeps corosync.conf in /etc/pve, and a copy in /etc/corosync. */
-function isOfProxmox(folder: string): boolean {
-  const name = basename(folder);
-  return name === 'pve' || (name === 'corosync' && existsSync(join(folder, '../pve/corosync.conf')));
 }
 
 function readSource(file: string): SourceFile {

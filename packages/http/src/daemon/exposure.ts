@@ -11,13 +11,12 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '@coterie/sdk';
-import { SPECIAL_FILE } from '@coterie/sdk/host';
+import { isInPrivateFolder, SPECIAL_FILE } from '@coterie/sdk/host';
 
 /** The settings whose files let anybody who knows their content pass for a caller or for the server. */
 export const SECRET_FILES = ['read_token_file', 'token_file', 'jwt_secret_file', 'tls_key_file'] as const;
 
 const OTHERS_MAY_READ_OR_WRITE = 0o006n;
-const OTHERS_MAY_ENTER = 0o001n;
 
 /** The folders in which chmod has had no effect, each with its device. The daemon examines its files every few seconds. */
 const withFixedModes = new Set<string>();
@@ -37,9 +36,7 @@ export interface Exposure {
 export function exposureOf(file: string): Exposure | undefined {
   const status = statSync(file, SPECIAL_FILE);
   if (!status.isFile() || (status.mode & OTHERS_MAY_READ_OR_WRITE) === 0n) return undefined;
-  const folder = attempt(() => dirname(realpathSync(file)));
-  // A second hard link may lie in an open folder.
-  if (folder !== undefined && status.nlink === 1n && !othersMayEnter(folder)) return undefined;
+  if (isInPrivateFolder(file, status)) return undefined;
   const access = `every user of this machine has access to ${file}`;
   const message = `${access}: run "chmod o-rwx" on it`;
   try {
@@ -50,16 +47,12 @@ export function exposureOf(file: string): Exposure | undefined {
     if (!isInProtectedEtc(file)) return undefined;
     return { isRefused: [0, Number(status.uid)].includes(process.geteuid!()), message };
   }
+  const folder = attempt(() => dirname(realpathSync(file)));
   if (folder === undefined || !ignoresChmod(folder, status.dev)) return { isRefused: true, message };
   return {
     isRefused: false,
     message: `${access}, and its file system ignores chmod: move it to another one`,
   };
-}
-
-function othersMayEnter(folder: string): boolean {
-  if ((statSync(folder, SPECIAL_FILE).mode & OTHERS_MAY_ENTER) === 0n) return false;
-  return folder === dirname(folder) || othersMayEnter(dirname(folder));
 }
 
 /**
