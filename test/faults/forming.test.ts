@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { installStock } from './forming/added-engine.js';
 import {
   CLI,
   CONF,
@@ -155,12 +156,36 @@ describeScenarios('Forming a cluster', [
         const [fatal] = tokensIn(await one.machine.must(...doomed(step), 'invite')) as [string];
         await refused(three.coterie('cluster', 'join', fatal), /is lost: repeat the command/);
         await ledger.write(one);
+        const { output } = await one.coterie('status');
+        assert.equal(
+          /because node 3 has no vote[^]*cluster join/.test(output),
+          step.startsWith('after'),
+          output,
+        );
       }
       const piped = `echo ${await invitation(one)} | "$0" "$1" cluster join`;
       await three.machine.must('sh', '-c', piped, process.execPath, CLI);
       await ledger.write(three);
       await mustHaveSameFiles(site.nodes);
       assert.match((await one.coterie('status')).output, /3 of 3 votes/);
+    },
+  },
+  {
+    title:
+      'a join without an engine, or with an outdated one, fails at once, and succeeds once it is installed',
+    nodes: 2,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two] = site.nodes as [Node, Node];
+      await installStock(one, 1);
+      const [token] = tokensIn(await cluster(one, 'create')) as [string];
+      await one.machine.must(process.execPath, CLI, 'call', 'stock', 'put');
+      const join = () => two.coterie('cluster', 'join', token);
+      await refused(join(), /cannot become ready: the engine stock is missing/);
+      await installStock(two, 0);
+      await refused(join(), /cannot become ready: the engine stock is suspended.*migration 1/);
+      await installStock(two, 1);
+      assert.match(await cluster(two, 'join', token), /is node 2 of the cluster, and has a vote/);
     },
   },
   {

@@ -9,6 +9,8 @@ export interface NodeView {
   readonly engines: readonly string[];
   /** Why the node cannot write replicated state. Undefined if it is quorate and has the state. */
   readonly waiting: string | undefined;
+  /** For each engine that keeps the node from becoming ready because it is missing or cannot run, a text that says so. */
+  readonly unusable: readonly string[];
   /** For each engine with replicated state, the nodes whose majority decides about it. */
   readonly voters: readonly (readonly number[])[];
 }
@@ -31,6 +33,12 @@ export async function nodeView(runDir: string): Promise<NodeView> {
       keys.get('runtime.state.ready') === '1'
         ? undefined
         : (keys.get('runtime.state.waiting') ?? 'it is starting'),
+    unusable: [...keys].flatMap(([key, text]) => {
+      const [, engine, kind] = /^runtime\.state\.problem\.([^.]+)\.(missing|failed)$/.exec(key) ?? [];
+      return keys.get(`runtime.state.serves.${engine}.${kind}`) === 'no'
+        ? `the engine ${engine} ${text}`
+        : [];
+    }),
     voters: [...keys]
       .filter(([key, ids]) => key.endsWith('.voters') && ids !== '')
       .map(([, ids]) => ids.split(' ').map(Number)),

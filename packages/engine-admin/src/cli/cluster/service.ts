@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { printable } from '@coterie/cli-kit';
 import { attempt } from '@coterie/sdk';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
 import { mayHoldSecrets } from '@coterie/sdk/host';
@@ -29,6 +30,8 @@ const COROSYNC_CONF = '/etc/corosync/corosync.conf';
 
 /** Milliseconds for a daemon to stop, as in the unit, and to become ready. */
 const TIMEOUT = 100_000;
+/** Milliseconds after which the command says what it is waiting for, and between two such lines. */
+const SILENCE = 5000;
 
 /** The daemon of this machine: a unit of systemd if the installation has one, otherwise a detached process. */
 export class Service {
@@ -78,9 +81,9 @@ export class Service {
       if (!keepState) setStateAside(stateDirOf(text), this.say);
       install(keyfile, key, 0o400, this.say);
       install(this.installation.conf, conf, mayHoldSecrets(text) ? 0o640 : 0o644, this.say);
-    }
+    } else if (await this.needsOtherEngines()) await this.stop();
     await this.start();
-    await this.ready('Check that UDP port 5405 is open between all nodes, and repeat the command');
+    await this.ready('Check that UDP port 5405 is open between all nodes, and repeat the command', true);
   }
 
   /** Stops the daemon for `change`, and waits until it is ready again. */
@@ -96,9 +99,28 @@ export class Service {
     await this.ready('"coterie status" says what to do');
   }
 
-  private async ready(advice: string): Promise<void> {
+  /** Returns whether the daemon of an earlier join waits for engines, which only a new process can load. */
+  private async needsOtherEngines(): Promise<boolean> {
+    const view = await nodeView(this.runDir).catch(() => undefined);
+    return view?.votes === 0 && view.unusable.length > 0;
+  }
+
+  /** @param isNew ends the wait at once if the daemon lacks an engine that the cluster runs, or cannot run it */
+  private async ready(advice: string, isNew = false): Promise<void> {
+    let said = { at: performance.now(), waiting: '' };
     await waitFor(TIMEOUT, async () => {
-      const { waiting } = await nodeView(this.runDir).catch((error: Error) => ({ waiting: error.message }));
+      const { waiting, unusable } = await nodeView(this.runDir).catch((error: Error) => ({
+        waiting: error.message,
+        unusable: [],
+      }));
+      if (isNew && unusable.length > 0)
+        throw refusal(
+          `the daemon cannot become ready: ${unusable.join('; ')}. Install the versions that "coterie status" shows on the other nodes, and repeat the command`,
+        );
+      if (waiting !== undefined && waiting !== said.waiting && performance.now() - said.at > SILENCE) {
+        this.say(`The daemon is not ready yet: ${printable(waiting)}.`);
+        said = { at: performance.now(), waiting };
+      }
       return waiting && `the daemon is not ready: ${waiting}. ${advice}`;
     });
   }
