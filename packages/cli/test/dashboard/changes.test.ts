@@ -59,6 +59,29 @@ describe('The changes that the dashboard shows', () => {
     assert.match(note, /Without the history of c \(not in the ring\)/);
   });
 
+  it('name this node in the title if it has crashed, although it has only seen the others join', () => {
+    const begun = [
+      [0, { kind: 'start' }],
+      [1, ring('1.4', all, [], all)],
+    ] as const;
+    const crashed = history(
+      1,
+      ...begun,
+      [510, { kind: 'start' }],
+      [511, ring('1.9', [1], [], [1])],
+      [512, ring('1.c', all, [], [2, 3])],
+    );
+    const other = history(
+      2,
+      ...begun,
+      [500, left('1.4', all)],
+      [502, ring('2.8', [2, 3], [1], [])],
+      [512, ring('1.c', all, [], [1])],
+    );
+    const [latest] = explainAll({ own: crashed, others: [other], missing: [] }).list;
+    assert.equal(latest?.title, 'a started again (ring 1.c: a, b, c)');
+  });
+
   it('name a few of many that follow one another', () => {
     const flapping = Array.from({ length: 20 }, (_, i) => [
       [10 * i + 1, left(`1.${i}`, all)] as const,

@@ -95,7 +95,9 @@ function verdictOn(
   const [finding, ...also] = findings.map((each) => ({ ...each, advice: causes[each.cause] }));
   const { changes, first } = incident;
   const change = (death ?? restart) === undefined ? incident.change : all.at(-1)!;
-  return { ...finding!, title: titleOf(witness, change), change, changes, first, also };
+  // A node that has started again sees the others join its ring, although they have never left.
+  const title = titleOf(witness, change, restart !== undefined && isGrowth(change) ? own.node : undefined);
+  return { ...finding!, title, change, changes, first, also };
 }
 
 /** A node that has restarted has not seen itself go. The others have. */
@@ -109,9 +111,15 @@ function withDowntime(incident: Incident, [own, ...others]: readonly NodeHistory
   return { ...incident, from: Math.min(incident.from, went - UNNOTICED) };
 }
 
-function titleOf(witness: Witness, { ring, members, left, joined, quorate }: Change): string {
+function titleOf(
+  witness: Witness,
+  { ring, members, left, joined, quorate }: Change,
+  restarted?: NodeId,
+): string {
   const quorum = quorate === undefined ? '' : quorate ? ', quorate' : ', not quorate';
   if (ring === NONE) return `the ring of ${witness.list(left)} broke, and no new ring has formed`;
+  const now = `ring ${ring}: ${witness.list(members)}${quorum}`;
+  if (restarted !== undefined) return `${witness.name(restarted)} started again (${now})`;
   // Who was away for a moment only has left and joined.
   const gone = left.filter((node) => !members.includes(node));
   const come = joined.filter((node) => !left.includes(node));
@@ -120,5 +128,5 @@ function titleOf(witness: Witness, { ring, members, left, joined, quorate }: Cha
     ...(come.length > 0 ? [`${witness.list(come)} joined the ring`] : []),
   ];
   const what = news.length > 0 ? news.join(', ') : 'the same members formed a new ring';
-  return `${what} (ring ${ring}: ${witness.list(members)}${quorum})`;
+  return `${what} (${now})`;
 }
