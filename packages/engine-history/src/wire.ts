@@ -29,7 +29,10 @@ export type Lines = Infer<typeof Lines>;
 export const Nodes = list(struct({ node: u32, state: u32 }));
 export const State = { answers: 0, silent: 1, absent: 2 } as const;
 
-/** All of the sender's keys that tell of a problem, without `runtime.` in front. */
+/**
+ * All of the sender's keys that tell of a problem, followed by the versions of its plugins. The keys lack `runtime.` in
+ * front. A receiver skips the keys that it does not know.
+ */
 export const Problems = list(
   struct({ keySize: u16, textSize: u16, key: bytes('keySize'), text: bytes('textSize') }),
 );

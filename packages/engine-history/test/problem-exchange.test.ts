@@ -66,3 +66,40 @@ describe('the problems of a node', () => {
     );
   });
 });
+
+describe("the versions of a node's plugins", () => {
+  const VERSION = 'runtime.peers.2.plugins.shop.version';
+  /** Publishes a plugin as a daemon does before it starts. Only one that runs has an order. */
+  const install = (c: SimulatedCluster, name: string, version: string, runs = true): void => {
+    const { database } = c.node(2).executive;
+    database.set(`runtime.plugins.${name}.version`, value.string(version));
+    if (runs) database.set(`runtime.plugins.${name}.order`, value.u32(1));
+  };
+
+  it('reach the other members with each ring, outlast a problem, and end with their node', async () => {
+    const c = await started();
+    install(c, 'shop', '1.0.0');
+    install(c, 'disabled', '1.0.0', false);
+    c.restart(3);
+    await c.settled();
+    await c.run(100);
+    assert.deepEqual(
+      c.ids.map((id) => peerKeys(c, id)),
+      [[VERSION], [], [VERSION]],
+    );
+    await report(c, DOWN);
+    await report(c, undefined);
+    assert.equal(c.node(3).executive.database.get(VERSION)?.value, '1.0.0');
+    c.crash(2);
+    await c.run(20_000);
+    assert.deepEqual(peerKeys(c, 1), []);
+  });
+
+  it('arrive although the node has more problems than a message holds', async () => {
+    const c = await started();
+    install(c, 'shop', '1.0.0');
+    for (let i = 0; i < 150; i++) reportProblem(c.node(2).executive.database, 'http', `kind${i}`, DOWN);
+    await c.run(2000);
+    assert.deepEqual([peerKeys(c, 1).length, peerKeys(c, 1).includes(VERSION)], [101, true]);
+  });
+});

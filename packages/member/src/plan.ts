@@ -72,7 +72,7 @@ export async function planOf({
   const urls = localEngines.flatMap((engine) => ('url' in engine ? engine.url : []));
   const imported = await recordingImport(urls, () => definitionsOf(localEngines));
   // Local definitions are validated as if they were packages in this folder. `unmask` then restores their own entries
-  // and schemas.
+  // and schemas, and removes the version of this package from them.
   const definitions = localPackagesOf(imported, packages);
   const local = definitions.map(({ packageName, manifest }) => listed(packageName, manifest));
   const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices, from);
@@ -87,7 +87,13 @@ export async function planOf({
     const definition = defined.get(found.packageName);
     return definition === undefined
       ? found
-      : { ...found, entry: found.packageName, schema: definition.schema, unusedDependencies: undefined };
+      : {
+          ...found,
+          version: '',
+          entry: found.packageName,
+          schema: definition.schema,
+          unusedDependencies: undefined,
+        };
   };
   return {
     found: plan.found.map(unmask),

@@ -48,6 +48,17 @@ export const catalogue: readonly Metric[] = [
     },
   ),
   gauge(
+    'coterie_running_plugin',
+    ['plugin', 'package', 'version'],
+    'Always 1; the labels describe a plugin that this node runs',
+    ({ database, setting }, give) => {
+      for (const key of database.keys('runtime.plugins.')) {
+        const [, prefix, name] = /^(runtime\.plugins\.([^.]+))\.order$/.exec(key) ?? [];
+        if (name !== undefined) give(1, name, setting(`${prefix}.package`), setting(`${prefix}.version`));
+      }
+    },
+  ),
+  gauge(
     'coterie_config_version',
     [],
     'The value of `totem.config_version`, or 0 if it is not set; it should be the same on all nodes',

@@ -53,6 +53,7 @@ function conditions(node: Reading): Record<string, boolean> {
   );
   return {
     link_closed: links.some(({ up }) => !up),
+    missing_vote: lacksVote(node),
     narrow_path: links.some(hasNarrowPath),
     releases_differ: new Set(releases).size > 1,
     slow_node: slowNodes(members, slowPaths).length > 0,
@@ -64,6 +65,18 @@ function conditions(node: Reading): Record<string, boolean> {
     // A member without a vote need not be listed.
     unlisted_member: members.some((id) => !listed.has(id) && votes?.members.get(id) !== 0),
   };
+}
+
+/** Returns whether the cluster survives no failure, but would if the listed daemons in the ring all had a vote. */
+function lacksVote({ nodelist, setting, votes }: Reading): boolean {
+  if (votes === undefined || setting('runtime.plugins.member.order') !== '') return false;
+  const { expected, total, needed, members } = votes;
+  const lacking = nodelist.nodes.filter(
+    ({ nodeId }) =>
+      members.get(nodeId) === 0 && setting(`runtime.peers.${nodeId}.plugins.member.version`) === '',
+  ).length;
+  const left = total - Math.max(...members.values());
+  return lacking > 0 && total >= needed && left < needed && 2 * (left + lacking) > expected + lacking;
 }
 
 function hasNarrowPath({ peers = [] }: LinkStatus): boolean {

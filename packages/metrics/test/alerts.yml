@@ -219,3 +219,29 @@ tests:
           - { labels: '{alertname="StatusProblem"}', value: 1 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }
+
+  - name: a rollout that is never finished
+    interval: 1m
+    input_series:
+      - series: 'coterie_running_plugin{job="shop", instance="a", plugin="stock", package="stock", version="1.0.0"}'
+        values: 1x90
+      - series: 'coterie_running_plugin{job="shop", instance="b", plugin="stock", package="stock", version="2.0.0"}'
+        values: 1x90
+      - series: 'coterie_running_plugin{job="shop", instance="a", plugin="audit", package="audit", version="1.0.0"}'
+        values: 1x90
+      - series: 'coterie_running_plugin{job="shop", instance="b", plugin="audit", package="audit", version="1.0.0"}'
+        values: 1x90
+      - series: 'coterie_running_plugin{job="mail", instance="c", plugin="audit", package="audit", version="2.0.0"}'
+        values: 1x90
+      - series: 'coterie_running_plugin{job="shop", instance="a", plugin="cpg", package="@coterie/engine-cpg", version="0.2.0"}'
+        values: 1x90
+      - series: 'coterie_running_plugin{job="shop", instance="b", plugin="cpg", package="@coterie/engine-cpg", version="0.2.1"}'
+        values: 1x90
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: []
+      - expr: count by (alertname, job, plugin) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="PluginVersionsDiffer", job="shop", plugin="stock"}', value: 1 }

@@ -30,6 +30,10 @@ type Case = readonly [finding: RegExp, alert: string, situation: Situation];
 const KNET = { transport: 'knet', links: 2 } as const;
 const DEVICE = ['deviceRegistered', 'deviceAlive', 'deviceCastsVote'];
 const NO_DEVICE_VOTE = { coterie_quorum_device_votes: 0 };
+const WITHOUT_VOTE: Situation = {
+  options: { nodelist: { 3: { quorum_votes: 0 } } },
+  votes: { expected: 2, total: 2 },
+};
 
 const key = (name: string, content: string | number): Situation => ({ keys: { [name]: content } });
 const crashed = (...ids: number[]): Situation => ({ fault: (nodes) => ids.forEach((id) => nodes.crash(id)) });
@@ -170,6 +174,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       { keys: { 'runtime.ring.versions.1': '0.1.9', 'runtime.ring.versions.2': '0.1.10' } },
     ],
   ],
+  'vote-findings.ts': [[/node 3 has no vote/, 'StatusProblem missing_vote', WITHOUT_VOTE]],
 };
 
 /** The problems of plugins, which pass through one finding. Those with an alert of their own must raise no second one. */
@@ -195,6 +200,21 @@ const HEALTHY: Readonly<Record<string, Situation>> = {
   'three nodes': {},
   'two links': { options: KNET },
   'one node': { options: { nodes: 1 } },
+  'a node without a vote beside three voters': {
+    options: { nodes: 4, nodelist: { 4: { quorum_votes: 0 } } },
+  },
+  'a node without a vote beside one voter': {
+    options: { nodes: 2, nodelist: { 2: { quorum_votes: 0 } } },
+    votes: { expected: 1, total: 1, needed: 1 },
+  },
+  'a listed member without a vote': {
+    ...WITHOUT_VOTE,
+    ...key('runtime.peers.3.plugins.member.version', '1.0.0'),
+  },
+  'a spare, as a member sees it': {
+    ...WITHOUT_VOTE,
+    keys: { 'runtime.plugins.member.order': 1, 'runtime.services.member.service_id': 85 },
+  },
   'nodes that are all far apart': {
     keys: { 'runtime.ring.slow.1': '2:90 3:90', 'runtime.ring.slow.2': '3:90' },
   },
@@ -274,6 +294,23 @@ describe('the list of the problems that status reports', () => {
     assert.deepEqual(
       Object.fromEntries(Object.entries(CASES).map(([name, cases]) => [name, cases.length])),
       Object.fromEntries(places),
+    );
+  });
+});
+
+describe('the metric of the plugins', () => {
+  it('has the version of each plugin that runs', async () => {
+    const { series } = await observe({
+      keys: {
+        'runtime.plugins.shop.order': 1,
+        'runtime.plugins.shop.package': '@acme/shop',
+        'runtime.plugins.shop.version': '1.2.0',
+        'runtime.plugins.disabled.version': '1.0.0',
+      },
+    });
+    assert.deepEqual(
+      Object.keys(series).filter((name) => name.startsWith('coterie_running_plugin')),
+      ['coterie_running_plugin{plugin="shop",package="@acme/shop",version="1.2.0"}'],
     );
   });
 });

@@ -22,6 +22,7 @@ import { installedPlugins } from '../plugins/installed.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
+import { versionNotices, type Notice } from '../status/notices.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
 import { lacksPlugin, ringStatus } from '../status/ring.js';
 import type { Keys } from '../status/keys.js';
@@ -36,6 +37,7 @@ const OF_A_RUNNING_DAEMON: readonly string[] = [
 
 interface Result {
   examined: Examined[];
+  notices: Notice[];
   links: readonly LinkStatus[];
 }
 
@@ -134,6 +136,9 @@ export default class Doctor extends DaemonCommand {
   }
 
   private conclude(examined: Examined[], now: Snapshot | undefined): Result {
+    const notices = now === undefined ? [] : versionNotices(now);
+    for (const { what, hint } of notices)
+      this.log(`notice   ${printable(what)}\n         ${printable(hint)}`);
     const links = now?.links ?? [];
     if (now && links.some(({ peer }) => peer !== undefined))
       for (const line of nodeTable(now)) this.log(`       ${line}`);
@@ -141,7 +146,7 @@ export default class Doctor extends DaemonCommand {
       process.exitCode = 1;
     // The check of a plugin may have left a socket or a timer open.
     setTimeout(() => void outputWritten().then(() => process.exit()), 100).unref();
-    return { examined, links };
+    return { examined, notices, links };
   }
 
   private show(area: string, found: readonly Finding[]): void {

@@ -14,6 +14,7 @@ import { stallFindings } from './stall-findings.js';
 import { starvedFindings } from './starved-findings.js';
 import { explainsSuspension, stateFindings } from './state-findings.js';
 import { versionFindings } from './version-findings.js';
+import { voteFindings } from './vote-findings.js';
 
 /** Finds the problems of a node and its ring, errors first. */
 export function findings(now: Snapshot): Finding[] {
@@ -79,7 +80,7 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Add that node to corosync.conf on every node, or stop it.',
     });
   }
-  found.push(...deviceFindings(now), ...versionFindings(now), ...clockFindings(now));
+  found.push(...deviceFindings(now), ...voteFindings(now), ...versionFindings(now), ...clockFindings(now));
   if (now.exposed) {
     found.push({
       severity: 'warning',

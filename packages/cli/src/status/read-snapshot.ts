@@ -2,6 +2,7 @@ import type { GatherReason, LinkDownReason } from '@coterie/sdk';
 import { clockErrors } from './clock-errors.js';
 import { number, positions, text, time, words, type Keys } from './keys.js';
 import { pluginProblems } from './plugin-problems.js';
+import { pluginVersions, UNKNOWN, type PluginVersions } from './plugin-versions.js';
 import type {
   BrokenConnection,
   FailingProgram,
@@ -23,8 +24,18 @@ const MEMBER_SERVICE = 85;
 export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
   const all = nodes(keys, ring.members, ring.votes?.nonVoters);
   const hungDisks = words(text(keys, 'runtime.ring.hung_disks')).map(Number);
+  const node = number(keys.get(`nodelist.node.${number(keys.get('nodelist.local_node_pos'))}.nodeid`));
+  const corosync = words(text(keys, 'runtime.ring.corosync'))
+    .map(Number)
+    .filter((id) => ring.members.includes(id));
+  const running = pluginVersions(
+    keys,
+    node ?? number(keys.get('runtime.votequorum.this_node_id')),
+    ring.members.filter((id) => !corosync.includes(id)),
+  );
+  const embedded = number(keys.get('runtime.services.member.service_id')) === MEMBER_SERVICE;
   return {
-    node: number(keys.get(`nodelist.node.${number(keys.get('nodelist.local_node_pos'))}.nodeid`)),
+    node,
     cluster: text(keys, 'totem.cluster_name') ?? '',
     ...protection(keys),
     ring: ring.ring,
@@ -33,13 +44,13 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     quorate: ring.quorate,
     votes: ring.votes,
     survives: toleratedFailures(ring, all),
+    daemonsWithoutVote: embedded ? [] : daemonsWithoutVote(keys, ring.members, running),
     device: text(keys, 'quorum.device.model'),
     nodes: all,
-    corosync: words(text(keys, 'runtime.ring.corosync'))
-      .map(Number)
-      .filter((id) => ring.members.includes(id)),
+    corosync,
     versions: versions(keys, ring.members),
     plugins: plugins(keys),
+    pluginVersions: running,
     links: links(keys),
     broken: broken(keys),
     slow: slow(keys),
@@ -65,7 +76,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
       files: text(keys, 'runtime.admin.differences.files'),
       running: text(keys, 'runtime.admin.differences.running'),
     },
-    ...(number(keys.get('runtime.services.member.service_id')) === MEMBER_SERVICE && { embedded: true }),
+    ...(embedded && { embedded }),
     counters: Object.fromEntries(
       [...keys]
         .filter(([key]) => key.startsWith('stats.srp.'))
@@ -104,6 +115,14 @@ export function nodes(
     listed.push({ nodeId, name: undefined, address, member: true, votes, since: since(nodeId) });
   }
   return listed.sort((a, b) => a.nodeId - b.nodeId);
+}
+
+/** A member without a vote is usually not in a daemon's nodelist. If it is, its plugins show that it is a member. */
+function daemonsWithoutVote(keys: Keys, members: readonly number[], running: PluginVersions): number[] {
+  return nodes(keys, members)
+    .filter(({ member, votes }) => member && votes === 0)
+    .map(({ nodeId }) => nodeId)
+    .filter((node) => (running['member']?.[node] ?? UNKNOWN) === UNKNOWN);
 }
 
 function versions(keys: Keys, members: readonly number[]): Record<string, string> {

@@ -2,6 +2,7 @@ import { paint, printable } from '@coterie/cli-kit';
 import { wrap } from '../width.js';
 import { findings } from './findings.js';
 import { nodeTable } from './node-table.js';
+import { versionNotices } from './notices.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Lines of a terminal without the next prompt. */
@@ -18,11 +19,13 @@ export function screen(now: Snapshot): string[] {
 
 export function problems(now: Snapshot, width = Infinity): string[] {
   const found = findings(now);
-  if (found.length === 0) return [paint.good('All is well.')];
-  return found.flatMap(({ severity, what, hint }) => [
-    ...wrap(printable(what), width).map(severity === 'error' ? paint.bad : paint.warn),
-    ...wrap(`  ${printable(hint)}`, width),
+  const lines = [...found, ...versionNotices(now)].flatMap((each) => [
+    ...wrap(printable(each.what), width).map(
+      'severity' in each && each.severity === 'error' ? paint.bad : paint.warn,
+    ),
+    ...wrap(`  ${printable(each.hint)}`, width),
   ]);
+  return found.length === 0 ? [paint.good('All is well.'), ...lines] : lines;
 }
 
 /** These are no findings, because the rollout that converts an engine waits for "All is well." after each node. */

@@ -2,6 +2,7 @@ import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import type { GatherReason, LinkDownReason } from '@coterie/sdk';
 import type { ClockError } from './clock-errors.js';
 import type { PluginProblem } from './plugin-problems.js';
+import type { PluginVersions } from './plugin-versions.js';
 
 export type { RingStatus };
 
@@ -159,6 +160,8 @@ export interface Snapshot {
   readonly votes: VoteStatus | undefined;
   /** How many more members may fail without a loss of quorum. Undefined without quorum, or without votes. */
   readonly survives?: number | undefined;
+  /** The listed daemons in the ring that have no vote. */
+  readonly daemonsWithoutVote?: readonly number[];
   /** The model of the configured quorum device. */
   readonly device?: string | undefined;
   readonly nodes: readonly NodeStatus[];
@@ -167,6 +170,11 @@ export interface Snapshot {
   /** The release of each member that runs Coterie, by node id; `unknown` if the member does not announce it. */
   readonly versions?: Readonly<Record<string, string>>;
   readonly plugins: readonly PluginStatus[];
+  /**
+   * The version of each plugin on each ring member that runs it. It is `unknown` for a node that does not report its
+   * plugins, and empty for an engine that a program defines itself.
+   */
+  readonly pluginVersions?: PluginVersions;
   readonly links: readonly LinkStatus[];
   /** Broken connections between any two nodes, as far as the members of the ring have noticed them. */
   readonly broken: readonly BrokenConnection[];

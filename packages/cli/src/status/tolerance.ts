@@ -7,7 +7,10 @@ type Voter = Pick<NodeStatus, 'member' | 'votes'>;
  * How many members may fail at once, whichever they are, without a loss of quorum. Returns undefined if there is none,
  * or no votes.
  */
-export function toleratedFailures({ votes }: RingStatus, nodes: readonly Voter[]): number | undefined {
+export function toleratedFailures(
+  { votes }: Pick<RingStatus, 'votes'>,
+  nodes: readonly Voter[],
+): number | undefined {
   if (!votes?.quorate) return undefined;
   const weights = nodes
     .filter(({ member }) => member)

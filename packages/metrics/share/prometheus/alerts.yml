@@ -292,3 +292,16 @@ groups:
         annotations:
           summary: 'The nodes of cluster {{ $labels.job }} have different versions of corosync.conf.'
           description: 'Copy the newest file to all nodes, then run "coterie reload" on one of them.'
+
+      # Versions differ during each rollout. For Coterie's own plugins, StatusProblem reports the different releases.
+      - alert: PluginVersionsDiffer
+        expr: |
+          count by (job, plugin) (
+            group by (job, plugin, version) (coterie_running_plugin{package!~"@coterie/.+", version!=""})
+          ) > 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The nodes of cluster {{ $labels.job }} run different versions of the plugin {{ $labels.plugin }}.'
+          description: '"coterie status" lists the versions by node. Finish the rollout.'
