@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
@@ -51,6 +52,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
   this.timeout(180_000);
   let cluster: Cluster;
   let runDir: string;
+  const projects: Record<number, string> = {};
   let dashboard: Served;
   let chromium: Browser;
   let tab: DashboardTab;
@@ -58,9 +60,9 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
   let failed = false;
 
   before(async () => {
-    const project = shopProject(temporaryFolder('coterie-dashboard-'));
+    const project = (node: number) => (projects[node] ??= shopProject(temporaryFolder('coterie-dashboard-')));
     const sections = (node: number) => (node === 1 ? PROGRAMS : '');
-    cluster = await startRing({ nodes: 3, token: 1000, project: () => project, sections });
+    cluster = await startRing({ nodes: 3, token: 1000, project, sections });
     ({ runDir } = cluster.node(1));
     await using admin = await EngineAdmin.connect(SHOP, { runDir });
     await admin.load('notes', [{ key: 'long', row: NOTE }]);
@@ -166,16 +168,15 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
   });
 
   it('pages long lists, and shows each new page from its top', async () => {
-    const next = async (table: string, place: string): Promise<void> => {
+    const next = async (table: string, place: string | number[]): Promise<void> => {
       await button('Next').click();
-      await tab.says(place);
+      await (typeof place === 'string' ? tab.says(place) : tab.lists(table, place.map(String)));
       const { y } = (await rows(table).first().boundingBox())!;
       assert.ok(y > 0 && y < 600, `the first row of ${table} is at ${y}`);
     };
     await choose('table.orders');
-    await next('Data', '51 to 100');
-    await tab.lists('Data', numbers(50, 100).map(String));
-    await next('Data', '101 to 120');
+    await next('Data', numbers(50, 100));
+    await next('Data', numbers(100, 120));
     assert.ok(await button('Next').isDisabled());
     await tab.fits('data-pages');
     await button('Previous').click();
@@ -212,29 +213,95 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     const lists = (from: number, to: number) => tab.lists('Data', numbers(from, to).map(String));
     await choose('table.orders');
     await button('Last').click();
-    await tab.says('201 to 210');
+    await lists(160, 210);
     await tab.fits('data-last');
     await tab.show('Ring');
     await tab.show('Data');
-    await lists(200, 210);
+    await lists(160, 210);
     await page.reload();
-    await lists(200, 210);
+    await lists(160, 210);
     await button('Previous').click();
-    await lists(150, 200);
+    await lists(110, 160);
     await button('First').click();
     await lists(0, 50);
     await page.getByLabel('Find by').selectOption('item');
     await find('more');
     await button('Last').click();
-    await lists(170, 210);
+    await lists(160, 210);
+    await button('Previous').click();
+    await lists(120, 160);
 
     await choose('table.orders');
     await button('Last').click();
-    await lists(200, 210);
+    await lists(160, 210);
     await Promise.all(keys.map((key) => admin.delete('orders', key)));
     await button('Refresh').click();
-    await lists(100, 120);
-    await tab.says('101 to 120');
+    await lists(70, 120);
+  });
+
+  it('goes back by keys after rows before the page have come and gone', async () => {
+    await using admin = await EngineAdmin.connect(SHOP, { runDir });
+    const turn = async (name: string, keys: readonly number[]): Promise<void> => {
+      await button(name).click();
+      await tab.lists('Data', keys.map(String));
+    };
+    await choose('table.orders');
+    await turn('Next', numbers(50, 100));
+    await turn('Next', numbers(100, 120));
+    const added = [...numbers(-70, 0), 99.5];
+    await admin.load(
+      'orders',
+      added.map((key) => ({ key, row: { item: 'new', placed: DAY } })),
+    );
+    await turn('Previous', [...numbers(51, 100), 99.5]);
+    await turn('Previous', numbers(1, 51));
+    await Promise.all(added.map((key) => admin.delete('orders', key)));
+    await turn('Previous', [0]);
+    assert.ok(await button('Previous').isDisabled());
+    await turn('Next', numbers(1, 51));
+  });
+
+  it('keeps the field of a search on a refresh, and leads from a damaged cursor to the first page', async () => {
+    await choose('table.orders');
+    await page.getByLabel('Find by').selectOption('placed');
+    await button('Next').click();
+    await tab.lists('Data', numbers(50, 100).map(String));
+    await Promise.all([page.waitForResponse(/data\?/), button('Refresh').click()]);
+    assert.equal(await page.getByLabel('Find by').inputValue(), 'placed');
+    await page.goto(`${dashboard.said}#data?engine=shop&view=table.orders&after=damaged`);
+    await page.reload();
+    await tab.says('the cursor is not from this listing');
+    await tab.fits('data-damaged');
+    await button('First').click();
+    await tab.lists('Data', numbers(0, 50).map(String));
+  });
+
+  it('keeps a date on one line beside a long text', async () => {
+    await using admin = await EngineAdmin.connect(SHOP, { runDir });
+    await admin.load('orders', [{ key: -1, row: { item: 'word '.repeat(55), placed: DAY } }]);
+    await choose('table.orders');
+    await button('Refresh').click();
+    await tab.says('word word');
+    await tab.fits('data-dates');
+    const date = rows('Data').first().getByText(DAY.toISOString());
+    assert.ok((await date.boundingBox())!.height < 30);
+    await admin.delete('orders', -1);
+  });
+
+  it('stops saying that all is well while the daemon does not respond', async () => {
+    await using context = await chromium.newContext();
+    let trouble: string | undefined;
+    // This cluster has a failed program, so it is never well.
+    await context.route('**/updates*', async (route) => {
+      const update = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...update, trouble, state: { ...update.state, findings: [] } } });
+    });
+    const other = await DashboardTab.open(context, dashboard.said);
+    await other.says('All is well.');
+    trouble = 'it has gone';
+    await other.says('The present state of the cluster is unknown.');
+    assert.equal(await other.page.getByText('All is well.').count(), 0);
+    await context.unrouteAll({ behavior: 'ignoreErrors' });
   });
 
   it('has room in each chart for a time at the end of its axis', async () => {
@@ -348,8 +415,9 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     }
     await choose('waiting');
     await button('Last').click();
-    await tab.says('251 to 300');
     await rows('Data').last().filter({ hasText: 'remind(299)' }).waitFor();
+    await button('Previous').click();
+    await rows('Data').last().filter({ hasText: 'remind(249)' }).waitFor();
     await inspector.dropAll('ship', { pending: true });
   });
 
@@ -379,12 +447,38 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     await cluster.start(1);
     await alert.waitFor({ state: 'hidden' });
     await incidents
-      .filter({ hasText: /node1, node2, node3, quorate\)The daemon of node1 crashed/ })
+      .filter({ hasText: /node1 started again \(.*node3, quorate\)The daemon of node1 crashed/ })
       .waitFor();
     assert.equal(await earlier.locator('strong').innerText(), title);
     assert.doesNotMatch((await earlier.textContent())!, /node1 crashed/);
     await cluster.agree([1, 2, 3], PATIENCE);
     await tab.fits('ring-incidents');
+    for (const incident of await incidents.all()) {
+      const times = (await incident.locator('.further, .loss').allInnerTexts()).map(
+        (line) => /\d\d:\d\d:\d\d/.exec(line)![0],
+      );
+      // The order is only known within one day.
+      if (!times.some((time) => time.startsWith('23:5'))) assert.deepEqual(times, times.toSorted());
+    }
+  });
+
+  it('shows, as status and doctor do, that a node runs another version of a plugin', async () => {
+    const manifest = join(projects[3]!, 'node_modules/shop/package.json');
+    writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('"1.0.0"', '"1.1.0"'));
+    await cluster.node(3).kill();
+    await cluster.start(3);
+    await cluster.agree([1, 2, 3], PATIENCE);
+    const notice =
+      'The nodes run different versions of the plugin shop: 1.0.0 on nodes 1, 2; 1.1.0 on node 3.';
+    await tab.says(notice);
+    await tab.fits('ring-versions');
+    const [node, coterie] = COTERIE;
+    const output = (...args: string[]): string =>
+      spawnSync(node, [coterie, ...args, '--run-dir', cluster.node(3).runDir], { encoding: 'utf8' }).stdout;
+    const { pluginVersions, findings } = JSON.parse(output('status', '--json'));
+    assert.deepEqual(pluginVersions.shop, { 1: '1.0.0', 2: '1.0.0', 3: '1.1.0' });
+    assert.doesNotMatch(JSON.stringify(findings), /versions/);
+    assert.ok(output('doctor').includes(`notice   ${notice}`));
   });
 
   it('marks the rows that it cannot refresh, shows none under a wrong name, and recovers by itself', async () => {

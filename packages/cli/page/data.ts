@@ -2,9 +2,10 @@ import { byId, replace, setText } from './element.js';
 import { Pager, type Turn } from './pager.js';
 import { Reader } from './reader.js';
 import { Table } from './table.js';
-import type { EngineData, Place } from './update.js';
+import type { EngineData } from './update.js';
 
-const START: Place = { position: 0, after: '' };
+/** The earlier cursors that a request carries. The nearest one may leave no room for a whole page. */
+const HINTS = 2;
 
 /** The rows and jobs of the engines with tables. The URL says which of them the view shows. */
 export class DataView {
@@ -18,15 +19,17 @@ export class DataView {
   readonly reader = new Reader<EngineData>(byId('data-status'), (data) => this.draw(data));
   /** The listing, without its page. */
   private query = new URLSearchParams();
-  /** The known places before the page that is shown, in their order. */
-  private earlier: readonly Place[] = [];
-  private place = START;
-  private next: Place | undefined;
+  /** The known cursors before the page that is shown, in their order. */
+  private earlier: readonly string[] = [];
+  private page: Pick<EngineData, 'after' | 'next' | 'marks'> = { after: '', marks: [] };
+  /** The field in "Find by". The URL has it only after a search. */
+  private field = '';
 
   constructor() {
     const { engine, view, by, value } = this;
     engine.addEventListener('change', () => this.choose({ engine: engine.value }));
     view.addEventListener('change', () => this.choose({ engine: engine.value, view: view.value }));
+    by.addEventListener('change', () => (this.field = by.value));
     byId('data-form').addEventListener('submit', (event) => {
       event.preventDefault();
       this.choose({ engine: engine.value, view: view.value, by: by.value, value: value.value });
@@ -38,12 +41,15 @@ export class DataView {
   open(query: string): void {
     this.query = new URLSearchParams(query);
     this.value.value = this.query.get('value') ?? '';
-    for (const name of Object.keys(START)) this.query.delete(name);
+    this.field = this.query.get('by') ?? '';
+    this.page = { after: this.query.get('after') ?? '', marks: [] };
+    this.query.delete('after');
     if (this.link.hash !== location.hash) this.earlier = [];
     this.link.hash = location.hash;
     // The rows of one table must never stand under the name of another.
     this.table.show([], []);
-    this.pager.show('', false, false);
+    // If the cursor in the URL is damaged, no rows arrive, and First is the way out.
+    this.pager.show('', false, false, this.page.after !== '');
     setText(byId('data-note'), '');
     void this.reader.begin(`data?${query}`);
   }
@@ -55,31 +61,30 @@ export class DataView {
   }
 
   private turn(to: Turn): Promise<void> {
+    const { after, next, marks } = this.page;
+    const hints = this.earlier.slice(-HINTS).map((cursor) => ['earlier', cursor]);
     const urls = {
-      First: this.urlOf(START),
-      Previous: `${this.urlOf(this.earlier.at(-1))}&end=${this.place.position}`,
-      Next: this.urlOf(this.next),
-      Last: `${this.urlOf(this.next)}&end=Infinity`,
+      First: this.urlOf(''),
+      Previous: this.urlOf(after, ['turn', 'previous'], ...hints, ...marks.map((mark) => ['shown', mark])),
+      Next: this.urlOf(next),
+      Last: this.urlOf(after, ['turn', 'last'], ...hints),
     };
     return this.reader.begin(urls[to]);
   }
 
-  private urlOf({ position, after } = START): string {
-    const page = after === '' ? [] : Object.entries({ position: `${position}`, after });
-    return `data?${new URLSearchParams([...this.query, ...page])}`;
+  private urlOf(after = '', ...more: string[][]): string {
+    return `data?${new URLSearchParams([...this.query, ...(after === '' ? [] : [['after', after]]), ...more])}`;
   }
 
   /** Keeps the page in the URL and in the tab's link, so that a reload and a return to the tab show it again. */
-  private remember({ places, cells, next }: EngineData): void {
-    this.place = places.at(-1) ?? START;
-    const known = [
-      ...this.earlier.filter(({ position }) => position < (places[0]?.position ?? 0)),
-      ...places,
-    ];
-    this.earlier = known.filter(({ position }) => position < this.place.position);
-    this.next =
-      next === undefined ? undefined : { position: this.place.position + cells.length, after: next };
-    this.reader.url = this.urlOf(this.place);
+  private remember(data: EngineData): void {
+    const { after, earlier } = data;
+    const known = [...this.earlier, this.page.after];
+    // Next continues the known cursors. A search, or a refresh, begins at one of them, and replaces the later ones.
+    const kept = after === this.page.next ? known.length : Math.max(0, known.indexOf(earlier[0] ?? after));
+    this.earlier = [...new Set([...known.slice(0, kept), ...earlier])];
+    this.page = data;
+    this.reader.url = this.urlOf(after);
     // The user may have left the tab while the rows were read.
     const isOpen = location.hash === this.link.hash;
     this.link.hash = this.reader.url.replace(/\?$/, '');
@@ -88,22 +93,19 @@ export class DataView {
 
   private draw(data: EngineData): void {
     const { engines, engine, views, view, fields, columns, cells, next, missing } = data;
-    const { query } = this;
     // An engine may be missing only while its daemon starts.
     if (missing === undefined) this.remember(data);
     const named = (id: string) => ({ id, title: id });
     offer(this.engine, engines.map(named), engine);
     offer(this.view, views, view);
-    offer(this.by, [{ id: '', title: 'Key' }, ...fields.map(named)], query.get('by') ?? '');
+    offer(this.by, [{ id: '', title: 'Key' }, ...fields.map(named)], this.field);
     byId<HTMLFieldSetElement>('data-search').disabled = !view.startsWith('table.');
     this.table.show(
       columns.map((name) => ({ name })),
       cells,
     );
-    const { position, after } = this.place;
-    const range = cells.length === 0 ? '' : `${position + 1} to ${position + cells.length}`;
-    this.pager.show(range, missing === undefined && after !== '', next !== undefined);
-    const none = query.has('value')
+    this.pager.show('', data.after !== '', next !== undefined);
+    const none = this.query.has('value')
       ? 'No row has exactly this value. Find needs the whole key or field, as the table shows it.'
       : 'There are none.';
     const empty = next === undefined ? none : 'This part of the list has none. Next continues the search.';

@@ -54,7 +54,7 @@ function draw(): void {
   const mark = state.quorate && reason === undefined ? '' : '(!) ';
   document.title = `${mark}${state.cluster || 'Cluster'} – Coterie`;
   setText(byId('source'), `Seen from ${here(state)} at ${moment(state.at)}. This page is read-only.`);
-  if (view === 'ring') showRing(state);
+  if (view === 'ring') showRing(state, reason !== undefined);
   else if (view === 'engines') showEngines(state);
   else if (view === 'programs') showPrograms(state);
   else (view === 'data' ? engineData : database).reader.follow(reason === undefined ? state.ring : undefined);

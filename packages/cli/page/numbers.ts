@@ -17,7 +17,7 @@ const moments = new Intl.DateTimeFormat('en', {
   hourCycle: 'h23',
 });
 
-/** In the time zone of the browser. */
+/** In the time zone of the browser. Its spaces do not allow a line break. */
 export function moment(at: number): string {
-  return moments.format(at);
+  return moments.format(at).replaceAll(' ', '\u00a0');
 }

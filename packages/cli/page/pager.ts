@@ -23,9 +23,10 @@ export class Pager {
     region.after(this.bar);
   }
 
-  show(place: string, hasPrevious: boolean, hasNext: boolean): void {
+  show(place: string, hasPrevious: boolean, hasNext: boolean, hasFirst = hasPrevious): void {
     setText(this.place, place);
-    this.buttons.forEach((button, i) => (button.disabled = !(i < 2 ? hasPrevious : hasNext)));
-    this.bar.hidden = !hasPrevious && !hasNext;
+    const enabled = [hasFirst, hasPrevious, hasNext, hasNext];
+    this.buttons.forEach((button, i) => (button.disabled = !enabled[i]));
+    this.bar.hidden = !enabled.includes(true);
   }
 }

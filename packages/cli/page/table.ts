@@ -4,6 +4,7 @@ import { Pager } from './pager.js';
 const PAGE_ROWS = 100;
 /** A longer text shows only this many characters until the user expands it. */
 const FOLDED_CHARS = 300;
+const DATE = /(\d{4}-\d\d-\d\dT[\d:.]{8,12}Z)/;
 const graphemes = new Intl.Segmenter();
 
 export interface Cell {
@@ -80,17 +81,22 @@ function fill(
 }
 
 function folded(text: string): (Node | string)[] {
-  if (text.length <= FOLDED_CHARS) return [text];
+  if (text.length <= FOLDED_CHARS) return withWholeDates(text);
   const cut = graphemes.segment(text).containing(FOLDED_CHARS)!.index;
   const shown = element('span');
   const button = element('button', '', 'fold');
   const expand = (whole: boolean): void => {
-    shown.textContent = whole ? text : `${text.slice(0, cut)}…`;
+    shown.replaceChildren(...withWholeDates(whole ? text : `${text.slice(0, cut)}…`));
     button.textContent = whole ? 'Show less' : 'Show all';
     button.onclick = () => expand(!whole);
   };
   expand(false);
   return [shown, button];
+}
+
+/** A browser would break a date at its hyphens, or wherever another column leaves too little room. */
+function withWholeDates(text: string): (Node | string)[] {
+  return text.split(DATE).map((part, i) => (i % 2 === 0 ? part : element('time', part)));
 }
 
 function makeCell(scope: string | undefined): HTMLTableCellElement {

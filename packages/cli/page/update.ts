@@ -38,6 +38,7 @@ export interface State {
   readonly quorate: boolean;
   readonly votes?: { readonly total: number; readonly expected: number; readonly needed: number } | undefined;
   readonly findings: readonly Finding[];
+  readonly notices: readonly Omit<Finding, 'severity'>[];
   readonly nodes: readonly RingNode[];
   readonly changes: Changes;
   readonly engines: readonly Engine[];
@@ -150,14 +151,6 @@ export interface Listing {
   readonly keys: readonly { readonly key: string; readonly type: string; readonly value: string }[];
 }
 
-/** Where a page of a listing begins. */
-export interface Place {
-  /** The number of items that were before it when they were counted. */
-  readonly position: number;
-  /** The cursor. */
-  readonly after: string;
-}
-
 /** A page of the data of an engine with tables, and what else can be shown. */
 export interface EngineData {
   readonly at: number;
@@ -171,8 +164,12 @@ export interface EngineData {
   readonly fields: readonly string[];
   readonly columns: readonly string[];
   readonly cells: readonly (readonly string[])[];
-  /** Some places before this page, and last its own. */
-  readonly places: readonly Place[];
+  /** The cursor at which this page begins, or '' for the first page. */
+  readonly after: string;
+  /** The cursors that the search for this page has passed, in their order. */
+  readonly earlier: readonly string[];
+  /** A short substitute for the key of each row. Previous shows the rows before these. */
+  readonly marks: readonly string[];
   /** The cursor of the next page. */
   readonly next?: string | undefined;
 }

@@ -19,10 +19,11 @@ export function votesText({ votes }: State): string {
     : `${votes.total} of ${votes.expected} votes, ${votes.needed} needed`;
 }
 
-export function showRing(state: State): void {
+/** @param isOld whether the daemon has stopped responding since it reported this state */
+export function showRing(state: State, isOld: boolean): void {
   const { nodes } = state;
   showSummary(state);
-  showFindings(state);
+  showFindings(state, isOld);
   drawRing(byId<SVGSVGElement>('picture'), state);
   const from = here(state);
   const linked = nodes.some(({ links }) => links.length > 0);
@@ -54,9 +55,16 @@ function changeItem(change: Change): HTMLElement {
   const item = element('li');
   const said = element('div');
   said.append(element('strong', title), element('p', text));
-  said.append(...losses.map((each) => element('p', `${moment(each.at)}: ${each.text}`, 'loss')));
-  if (more) said.append(element('p', `${more} more changes`));
-  said.append(...further.map((each) => element('p', `${moment(each.at)}: ${each.text}`, 'further')));
+  if (more) said.append(element('p', `${more} earlier changes are not listed.`));
+  const lines = [
+    ...further.map((each) => ({ ...each, kind: 'further' })),
+    ...losses.map((each) => ({ ...each, kind: 'loss' })),
+    // The title stands above all lines, although its change may have happened between them.
+    ...(further.some((each) => each.at < at) || losses.some((each) => each.at < at)
+      ? [{ at, text: title, kind: 'further' }]
+      : []),
+  ].sort((a, b) => a.at - b.at);
+  said.append(...lines.map((each) => element('p', `${moment(each.at)}: ${each.text}`, each.kind)));
   if (advice !== undefined) {
     const details = element('details');
     const reasons = element('ul');
@@ -92,14 +100,21 @@ function showSummary(state: State): void {
   );
 }
 
-function showFindings({ findings }: State): void {
+function showFindings({ findings, notices }: State, isOld: boolean): void {
   const items = findings.map(({ severity, what, hint }) => {
     const item = element('li', '', severity);
     const kind = element('span', severity === 'error' ? 'Error' : 'Warning', 'kind');
     item.append(kind, element('strong', what), element('span', hint));
     return item;
   });
-  replace(byId('findings'), ...(items.length > 0 ? items : [element('li', 'All is well.', 'well')]));
+  if (isOld) items.unshift(element('li', 'The present state of the cluster is unknown.'));
+  else if (items.length === 0) items.push(element('li', 'All is well.', 'well'));
+  for (const { what, hint } of notices) {
+    const item = element('li');
+    item.append(element('span', 'Notice', 'kind'), element('strong', what), element('span', hint));
+    items.push(item);
+  }
+  replace(byId('findings'), ...items);
 }
 
 function showNodes({ nodes, node: own }: State): void {

@@ -102,7 +102,13 @@ export function explainAll({ own, others, missing }: Histories): Changes {
     const further = changes.filter(({ at }) => at !== change.at);
     const lost = losses.filter((loss) => changes.some(({ at }) => at === loss.change));
     list.push({
-      ...{ at: change.at, title, text, evidence: faults.flatMap(({ evidence }) => evidence), advice },
+      ...{
+        at: change.at,
+        title,
+        text,
+        evidence: inTimeOrder(faults.flatMap(({ evidence }) => evidence)),
+        advice,
+      },
       further: further.slice(-FURTHER).map((each) => ({ at: each.at, text: changeText(each, own.names) })),
       more: Math.max(0, further.length - FURTHER),
       losses: lossLines(lost, name),
@@ -112,6 +118,15 @@ export function explainAll({ own, others, missing }: Histories): Changes {
   const without = missingText('the history', missing, own.names) ?? '';
   const note = `The latest incidents, from the history of the nodes. "coterie history" lists all changes.`;
   return { list, note: `${note} ${without}`.trim() };
+}
+
+/** A line without a time stays behind the line that it follows. */
+function inTimeOrder<T extends { readonly at?: number | undefined }>(lines: readonly T[]): T[] {
+  let time = 0;
+  return lines
+    .map((line) => ({ line, time: (time = line.at ?? time) }))
+    .sort((a, b) => a.time - b.time)
+    .map(({ line }) => line);
 }
 
 /** An incident has the title of its last fault, which may have left the quorum intact. So each loss has its own line. */

@@ -9,9 +9,9 @@ import type {
 } from '@coterie/sdk/define';
 import type { EngineData } from '../../page/update.js';
 import { valueOfWord } from '../data/words.js';
-import { administering, inspecting } from '../engines/defined-engine.js';
+import { administering, inspecting, textOf } from '../engines/defined-engine.js';
 import { listFailing, listTimers, type Listing } from '../engines/listings.js';
-import { PAGE_ITEMS, readPage, type Paged } from './paging.js';
+import { marksOf, PAGE_ITEMS, readPage, type KeyedPage, type Paged, type Wanted } from './paging.js';
 import { rowColumns } from './row-columns.js';
 import { keyShownAs } from './shown-key.js';
 
@@ -23,8 +23,8 @@ const SEARCHED_PAGES = 400;
 
 /**
  * One page of the view `table.NAME`, `waiting`, `running` or `failing` of an engine. Each defaults to the first one.
- * `value` searches a table, by its key or by the field `by`. `position`, `after` and `end` select the page: see
- * {@link readPage}.
+ * `value` searches a table, by its key or by the field `by`. `after`, `turn`, `shown` and `earlier` select the
+ * page: see {@link Wanted}.
  * @param isWanted returns false once the browser has stopped waiting
  */
 export async function readEngineData(
@@ -47,7 +47,9 @@ export async function readEngineData(
     fields: [],
     columns: [],
     cells: [],
-    places: [],
+    after: '',
+    earlier: [],
+    marks: [],
   };
   if (!engines.includes(engine))
     return { ...empty, missing: `This node has no engine ${engine && `"${engine}" `}with tables.` };
@@ -61,31 +63,56 @@ export async function readEngineData(
     ];
     const view = query.get('view') || views[0]!.id;
     const table = view.replace(TABLE, '');
-    const from = { position: Number(query.get('position')) || 0, after: query.get('after') ?? '' };
-    const paged = <P extends InspectedPage<unknown>>(read: (request: PageRequest) => Promise<P>) =>
+    const paged = <P extends KeyedPage>(read: (request: PageRequest) => Promise<P>) =>
       readPage(
         (request) => (isWanted() ? read(request) : Promise.reject(new Error('The request was cancelled.'))),
-        from,
-        Number(query.get('end')),
+        wantedBy(query),
       );
-    const withCells = ({ page: { columns, cells, next }, places }: Paged<Listing>) => ({
+    const withCells = ({ page, after, earlier }: Paged<Listing & KeyedPage>) => ({
       ...empty,
-      ...{ views, view, columns, cells, next, places },
+      ...{ views, view, columns: page.columns, cells: page.cells },
+      ...{ after, next: page.next, earlier, marks: marksOf(page) },
     });
     if (!views.some(({ id }) => id === view))
       return { ...empty, views, missing: `The engine has no table "${table}".` };
-    if (view === 'failing') return withCells(await paged((request) => listFailing(inspector, request)));
+    if (view === 'failing')
+      return withCells(
+        await paged(async (request) => withKeys(await listFailing(inspector, request), ['Timer'])),
+      );
+    // A job moves in the order when its time changes.
     if (view === 'waiting' || view === 'running')
-      return withCells(await paged((request) => listJobs(inspector, view, request)));
+      return withCells(
+        await paged(async (request) => withKeys(await listJobs(inspector, view, request), ['Timer', 'Due'])),
+      );
     const value = query.get('value');
     const search = (admin: EngineAdmin, text: string) =>
-      paged((request) => find(admin, table, query.get('by'), text, request));
-    const { page, places } = await (value
+      paged((request) => find(admin, table, query.get('by'), text, request).then(withRowKeys));
+    const found = await (value
       ? administering(engine, runDir, (admin) => search(admin, value), { stale: true })
-      : paged((request) => inspector.rows(table, request)));
+      : paged((request) => inspector.rows(table, request).then(withRowKeys)));
     const fields = [...new Set((await inspector.indexes(table)).map(([first]) => first!))];
-    return { ...withCells({ page: { ...page, ...rowColumns(page.items) }, places }), fields };
+    return { ...withCells({ ...found, page: { ...found.page, ...rowColumns(found.page.items) } }), fields };
   });
+}
+
+function wantedBy(query: URLSearchParams): Wanted {
+  return {
+    after: query.get('after') ?? '',
+    turn: (['previous', 'last'] as const).find((turn) => turn === query.get('turn')),
+    shown: query.getAll('shown'),
+    earlier: query.getAll('earlier'),
+  };
+}
+
+function withRowKeys(page: InspectedPage<TableRow>): InspectedPage<TableRow> & KeyedPage {
+  return { ...page, keys: page.items.map(({ key }) => textOf(key, true)) };
+}
+
+/** @param names the columns that identify an item */
+function withKeys(page: Listing, names: readonly string[]): Listing & KeyedPage {
+  const keyOf = (cells: readonly string[]): string =>
+    names.map((name) => cells[page.columns.indexOf(name)]).join();
+  return { ...page, keys: page.cells.map(keyOf) };
 }
 
 /** Reads the text as the page shows a key, or else as JSON. If that finds nothing, it may be a string without quotes. */
