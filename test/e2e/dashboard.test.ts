@@ -290,15 +290,15 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
 
   it('stops saying that all is well while the daemon does not respond', async () => {
     await using context = await chromium.newContext();
-    let trouble: string | undefined;
+    const daemon: { trouble?: string } = {};
     // This cluster has a failed program, so it is never well.
     await context.route('**/updates*', async (route) => {
       const update = await (await route.fetch()).json();
-      await route.fulfill({ json: { ...update, trouble, state: { ...update.state, findings: [] } } });
+      await route.fulfill({ json: { ...update, ...daemon, state: { ...update.state, findings: [] } } });
     });
     const other = await DashboardTab.open(context, dashboard.said);
     await other.says('All is well.');
-    trouble = 'it has gone';
+    daemon.trouble = 'it has gone';
     await other.says('The present state of the cluster is unknown.');
     assert.equal(await other.page.getByText('All is well.').count(), 0);
     await context.unrouteAll({ behavior: 'ignoreErrors' });

@@ -27,7 +27,7 @@ export async function installStock({ machine }: Node, migrations: number): Promi
     `import { defineEngine, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: 'stock',
-  tables: { items: table({ migrations: [${'(row) => row,'.repeat(migrations)}] }) },
+  tables: { items: table({ migrations: [${'{ up: (row) => row, down: (row) => row },'.repeat(migrations)}] }) },
   commands: { put: ({ items }) => void items.set(1, {}) },
 });`,
   );
