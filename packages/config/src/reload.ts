@@ -49,7 +49,12 @@ export function planReload(
   for (const key of [...new Set([...old.keys.keys(), ...next.keys.keys()])].sort()) {
     if (needsRestart(key, old)) keepOld(key, old, keys, problems);
   }
+  // These keys show the ring's timeouts if those are longer, which is no difference from the file.
+  const unchanged = (['token', 'consensus'] as const)
+    .filter((name) => old.totem[name] === next.totem[name])
+    .map((name) => `runtime.config.totem.${name}`);
   const set = [...keys].filter(([key, value]) => {
+    if (unchanged.includes(key)) return false;
     const now = database.get(key);
     return now === undefined || !sameValue(now, value);
   });

@@ -324,6 +324,7 @@ export class Executive {
     if (this.starting !== undefined) await this.starting;
     this.node.plugins.end();
     this.node.stateKeys.stop();
+    this.node.timeoutKeys.stop();
     this.node.refusals.stop();
     while (this.started.length > 0) await this.stopLast();
     this.node.owners.release();

@@ -3,6 +3,7 @@ import {
   Cluster,
   ConfigurationEditor,
   CsError,
+  Database,
   Delivery,
   empty,
   type Engine,
@@ -52,6 +53,7 @@ export class ReloadEngine implements Engine {
     @inject(Outbox) ordered: Outbox,
     @inject(Timers) timers: Timers,
     @inject(ConfigurationEditor, { optional: true }) editor?: ConfigurationEditor,
+    @inject(Database, { optional: true }) private readonly database?: Pick<Database, 'get'>,
   ) {
     const { duringSync: outbox } = (this.outbox = ordered);
     const send = (step: KeyStep): void => ordered.send(ReloadMessage.keyStep, KeyStep, step);
@@ -74,13 +76,27 @@ export class ReloadEngine implements Engine {
       // An error in a file is part of the result. The request fails only if there was no result at all.
       const hasResult = error === CsError.OK || nodes.some(({ errors }) => errors.length > 0);
       if (!hasResult) return client.respond(ReloadResponse.reload, error);
+      const notice = files === undefined ? [] : this.formerTimeouts(files.differences);
       const result = {
         applied: error === CsError.OK,
-        nodes,
+        nodes: nodes.map((each) =>
+          each.node === this.cluster.nodeId ? { ...each, warnings: [...each.warnings, ...notice] } : each,
+        ),
         ...files?.summary(this.asked),
       };
       client.respond(ReloadResponse.reload, CsError.OK, ReloadAnswer, { result });
     });
+  }
+
+  /** Returns a line that says when shorter timeouts will also shorten a failover, unless they do so already. */
+  private formerTimeouts(differences: readonly string[]): string[] {
+    const until = this.database?.get('runtime.ring.former_timeouts_until')?.value;
+    // While a node keeps the longer timeout, the ring keeps it too.
+    if (until === undefined || differences.some((line) => line.includes('totem.token'))) return [];
+    const time = new Date(Number(until)).toISOString().replace(/\.\d+/, '');
+    return [
+      `Until about ${time}, a failover can take as long as with the former timeouts, because locks may still count on them.`,
+    ];
   }
 
   @Request(ReloadRequest.rotateKey, empty, { flowControl: true })

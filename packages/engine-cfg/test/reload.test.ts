@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   CsError,
+  value,
   type Client,
   type Cluster,
   type ConfigurationFile,
@@ -12,7 +13,7 @@ import { FakeOutbox } from '@coterie/test-support';
 import { ClusterReload, type Done } from '../dist/cluster-reload.js';
 import { FileComparison } from '../dist/file-comparison.js';
 import { KeyRotation } from '../dist/key-rotation.js';
-import { ReloadMessage } from '../dist/reload-wire.js';
+import { ReloadMessage, type ReloadResult } from '../dist/reload-wire.js';
 import { ReloadEngine } from '../dist/reload.js';
 
 const fine: ReloadReport = { changed: ['totem.token'], warnings: [], errors: [] };
@@ -162,6 +163,36 @@ describe('a reload of the cluster', () => {
     for (const node of [1, 3]) files.add(node, { ...fine, settings });
     done(CsError.OK, [], files);
     assert.deepEqual(answers, [{ result: { applied: true, nodes: [], unreached: [2] } }]);
+  });
+
+  it('says when shorter timeouts will shorten a failover, unless a node keeps the longer ones', () => {
+    const warnings = (until: number | undefined, ...tokens: string[]): unknown => {
+      let done!: Done;
+      let said: unknown;
+      const engine = new ReloadEngine(
+        { nodeId: 2 } as unknown as Cluster,
+        { begin: (given: Done) => (done = given) } as unknown as ClusterReload,
+        new FakeOutbox({} as Cluster),
+        { timer: nothing } as unknown as Timers,
+        undefined,
+        { get: () => (until === undefined ? undefined : value.u64(BigInt(until))) },
+      );
+      const respond = (...[, , , { result }]: [number, number, unknown, { result: ReloadResult }]) =>
+        (said = result.nodes.map((each) => each.warnings.map((line) => line.split(',')[0])));
+      engine.onReload(undefined, { respond } as unknown as Client);
+      const files = new FileComparison();
+      for (const [at, token] of tokens.entries())
+        files.add(at + 1, { ...fine, settings: { nodelist: '1 2', 'totem.token': token } });
+      done(
+        CsError.OK,
+        [1, 2].map((node) => ({ node, ...fine })),
+        files,
+      );
+      return said;
+    };
+    assert.deepEqual(warnings(61_500, '3000', '3000'), [[], ['Until about 1970-01-01T00:01:01Z']]);
+    assert.deepEqual(warnings(61_500, '60000', '3000'), [[], []]);
+    assert.deepEqual(warnings(undefined, '3000', '3000'), [[], []]);
   });
 
   it('waits until the last change of keys has finished on all nodes', async () => {

@@ -1,6 +1,7 @@
 import { SlabPool, type NodeId, type RingId, type TokenTrail } from '@coterie/contract';
 import type { Deliver, TotemUpcalls } from './evs.js';
 import { ProcessGroups } from './groups/process-groups.js';
+import { SAMPLES_PER_TOKEN } from './ring/failure/pause.js';
 import { Ring } from './ring/ring.js';
 import type { TotemSettings } from './settings.js';
 import type { BrokenConnection, Obstacle, Totem, TotemPorts } from './totem.js';
@@ -87,6 +88,15 @@ class ComposedTotem extends Ring implements Totem {
   get failureTimeouts(): Totem['failureTimeouts'] {
     const { tokenLossTimeout, settings } = this.context;
     return { token: tokenLossTimeout, consensus: settings.consensus };
+  }
+
+  get formerTimeouts(): number {
+    const { failureTimeout, settings, ports } = this.context;
+    const { configured, formerLeaseEnd, longestLease, isOutdated } = failureTimeout;
+    const isDue = isOutdated && configured.token + configured.consensus < settings.token + settings.consensus;
+    // The pause detector's next sample asks for the new ring.
+    const upcoming = isDue ? settings.token / SAMPLES_PER_TOKEN + longestLease : 0;
+    return Math.max(upcoming, formerLeaseEnd - ports.clock.now());
   }
 
   get lease(): number {

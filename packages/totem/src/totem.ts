@@ -149,6 +149,11 @@ export interface Totem {
   reconfigure(settings: TotemSettings): void;
   /** The effective timeouts. */
   readonly failureTimeouts: FailureTimeouts;
+  /**
+   * The milliseconds for which this node evicts no member, because programs may count on timeouts that have been
+   * shortened, or 0. Between a reload and the ring that applies it, this is an estimate.
+   */
+  readonly formerTimeouts: number;
   /** See `Cluster.lease`. */
   readonly lease: number;
   readonly state: RingState;

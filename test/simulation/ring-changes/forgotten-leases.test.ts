@@ -112,11 +112,15 @@ describe('A ring whose quorum depends on a node that has just started', function
     assert.equal(await servesAtOnce(world), true);
   });
 
-  it('does not wait for an absent node without a vote', async () => {
+  it('gets no quorum while an absent node without a vote holds a lock or answers reads', async () => {
     const world = await started(3, { nodelist: { 3: { quorum_votes: 0 } } });
-    for (const id of world.ids) world.crash(id);
-    world.start(1, 2);
-    assert.equal(await servesAtOnce(world), true);
+    const holder = new Contender(world, 3);
+    assert.ok(await world.runUntil(() => (holder.claim(), holder.holds)));
+    world.partition([1, 2], [3]);
+    for (const id of [1, 2]) world.restart(id);
+    assert.ok(await world.runUntil(() => [1, 2].every((id) => clusterOf(world, id).quorate)));
+    const absent = clusterOf(world, 3);
+    assert.deepEqual([holder.holds, absent.quorate && absent.lease > 0], [false, false]);
   });
 });
 

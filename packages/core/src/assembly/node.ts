@@ -49,7 +49,7 @@ import { Owners } from '../owners/owners.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { LocalClientRouter } from '../routing/client-router.js';
 import { EngineRouter } from '../routing/engine-router.js';
-import { ForgottenLeases } from '../sync/forgotten-leases.js';
+import { allowsMinority, ForgottenLeases } from '../sync/forgotten-leases.js';
 import { ProgressWatch } from '../sync/progress-watch.js';
 import { StableMessages } from '../sync/stable-messages.js';
 import { Synchronisation, type SynchronisationEvents } from '../sync/synchronise.js';
@@ -60,6 +60,7 @@ import { LengthenedToken } from './lengthened-token.js';
 import type { EngineOffer, PluginOffer } from '../offer.js';
 import { OldMembers } from './old-members.js';
 import { SilentMembers } from './silent-members.js';
+import { TimeoutKeys } from './timeout-keys.js';
 import { withTransportKeys } from './transport-keys.js';
 
 /** The share of the token timeout that an engine's handler may take. */
@@ -78,6 +79,7 @@ export class NodeParts {
   readonly clientRouter: LocalClientRouter;
   readonly engines: EngineSet;
   readonly stateKeys: StateKeys;
+  readonly timeoutKeys: TimeoutKeys;
   readonly monitor: Monitor;
   readonly refusals: RefusalRegistry;
   readonly progress: ProgressWatch;
@@ -200,8 +202,14 @@ export class NodeParts {
     synchronisation.inventory = inventory;
     // Other providers do not decide by a majority of the votes in the nodelist.
     if (provider === 'corosync_votequorum') {
-      const lease = () => totem.failureTimeouts.token + totem.failureTimeouts.consensus;
-      this.leases = new ForgottenLeases({ state, clock, timers, log, lease, votes: () => settings().votes });
+      this.leases = new ForgottenLeases({
+        ...{ state, clock, timers, log, storage: ports.storage },
+        hasUnlisted: settings().admitsUnlisted === true || ports.discovers === true,
+        votes: () => settings().votes,
+        byMajority: () => votes?.count()?.byMajority === true,
+        byMinority: () => allowsMinority(database),
+        timeouts: () => totem.failureTimeouts,
+      });
       synchronisation.leases = this.leases;
     }
     router.onOutdatedReport = (engine, from) => synchronisation.refuseSdk(engine, from);
@@ -222,6 +230,8 @@ export class NodeParts {
       const [own, { token, consensus }] = [settings(), totem.failureTimeouts];
       return { ...own, token: Math.max(own.token, token), consensus: Math.max(own.consensus, consensus) };
     };
+    const former = () => totem.formerTimeouts;
+    this.timeoutKeys = new TimeoutKeys({ database, clock, timers, timeouts, former });
     this.progress = new ProgressWatch({ ...offer, totem, synchronisation, emit, log, settings: timeouts });
     this.monitor = new Monitor(observations, {
       ...{ ...observed, clock, timers, log, database, connections },
@@ -254,6 +264,7 @@ export class NodeParts {
     state.nodes = configuration.nodes.map(({ nodeId }) => nodeId);
     this.silentMembers.start();
     totem.reconfigure(configuration.totem);
+    this.timeoutKeys.update();
     const same = isDeepStrictEqual(transportContext(old), transportContext(configuration));
     if (!same || !sameKey(old.key, configuration.key)) this.reconfigureTransport();
     if (old.key !== configuration.key) old.key?.wipe();
@@ -285,19 +296,22 @@ export class NodeParts {
           this.clientRouter.resume();
           this.tokenSeen?.();
         },
-        joinHeard: (from, goodbye, crashed, disk) =>
+        joinHeard: (from, goodbye, crashed, disk) => {
+          this.leases?.joinHeard(from, goodbye);
           observations.emit({
             kind: 'join',
             from,
             goodbye,
             ...(crashed && { crashed }),
             ...(disk && { disk }),
-          }),
+          });
+        },
         stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
         sampled: (interval, paused, late) => {
           observations.delaySampled(interval, late);
           this.monitor.sampled(interval, paused);
           this.progress.sampled(interval);
+          this.leases?.paused(paused);
           // This poll notices new commits, because their age counts from the first poll that finds them.
           this.commitAge();
         },
@@ -332,6 +346,7 @@ export class NodeParts {
       logNotice(log, `ring ${formatRing(ring)}: members ${change.members.join(' ')}${news}`);
       state.view = { ring, members: change.members };
       state.synchronising = true;
+      this.timeoutKeys.update();
       this.engines.viewChanged({ ...state.view, joined, left: this.left });
     } else {
       this.left = change.left;

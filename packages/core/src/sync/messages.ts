@@ -15,6 +15,8 @@ import {
   u32,
   u8,
 } from '@coterie/contract';
+import type { LeaseReport } from './forgotten-leases.js';
+import { MAX_SIGHTINGS } from './non-voters.js';
 import type { StableLine } from './stable-messages.js';
 import type { WireOffer } from './wire.js';
 
@@ -27,14 +29,19 @@ const WIRE = 2;
 const QUORUM = 3;
 /** Only Coterie has this message too. */
 const STABLE = 4;
-/** Only Coterie has this message too. */
+/** Only Coterie has these three reports about leases. */
 const STARTED = 5;
+const SERVING = 6;
+const NON_VOTERS = 7;
 
 const Ring = packed({ representative: u32, sequence: safeU64 });
 const Header = message({ id: slot(i32), size: slot(i32), ring: Ring });
 /** The message always has all 128 entries of the array. */
 const Services = struct({ count: slot(u32), services: array(i32, 128, 'count') });
 const Stable = packed({ ring: Ring, seq: u32 });
+const Serving = struct({ count: u32, voters: list(u32, 'count') });
+const Sighting = packed({ node: u32, ring: safeU64, mayHold: u8 });
+const Sightings = struct({ count: u32, sightings: list(Sighting, 'count') });
 const Offer = struct({ service: u32, min: u8, max: u8, active: u8 });
 /** The trailer is empty, or consists of a u8 length, the sender's release and its inventory. */
 const Wire = struct({ count: u32, token: u32, offers: list(Offer, 'count'), trailer: rest });
@@ -45,7 +52,7 @@ export type SyncMessage =
   | { readonly kind: 'barrier'; readonly ring: RingId }
   | { readonly kind: 'quorum'; readonly ring: RingId }
   | { readonly kind: 'stable'; readonly ring: RingId; readonly line: StableLine }
-  | { readonly kind: 'started'; readonly ring: RingId; readonly milliseconds: number }
+  | { readonly kind: 'leases'; readonly ring: RingId; readonly report: LeaseReport }
   | { readonly kind: 'services'; readonly ring: RingId; readonly services: readonly number[] }
   | {
       readonly kind: 'wire';
@@ -77,9 +84,11 @@ export function encodeStable(ring: RingId, line: StableLine): Uint8Array {
   return encode(STABLE, ring, Stable, line);
 }
 
-/** Encodes the report that this node has just started, and for how long the leases that it has forgotten may last. */
-export function encodeStarted(ring: RingId, milliseconds: number): Uint8Array {
-  return encode(STARTED, ring, u32, milliseconds);
+export function encodeLeases(ring: RingId, report: LeaseReport): Uint8Array {
+  if (report.kind === 'started') return encode(STARTED, ring, u32, report.milliseconds);
+  if (report.kind === 'serving') return encode(SERVING, ring, Serving, { voters: report.voters });
+  const sightings = report.sightings.map((each) => ({ ...each, mayHold: Number(each.mayHold) }));
+  return encode(NON_VOTERS, ring, Sightings, { sightings });
 }
 
 /** Names the services that this node synchronises, in ascending order. */
@@ -113,7 +122,16 @@ export function decodeSync(bytes: DataView, offset: number, length: number): Syn
   if (id === BARRIER) return { kind: 'barrier', ring };
   if (id === QUORUM) return { kind: 'quorum', ring };
   if (id === STABLE) return read(Stable, (line) => ({ kind: 'stable', ring, line }));
-  if (id === STARTED) return read(u32, (milliseconds) => ({ kind: 'started', ring, milliseconds }));
+  const leases = (report: LeaseReport): SyncMessage => ({ kind: 'leases', ring, report });
+  if (id === STARTED) return read(u32, (milliseconds) => leases({ kind: 'started', milliseconds }));
+  if (id === SERVING) return read(Serving, ({ voters }) => leases({ kind: 'serving', voters }));
+  if (id === NON_VOTERS)
+    return read(Sightings, ({ sightings: all }) => {
+      // A report has the sender's record, and the listed non-voters that this record lacks.
+      if (all.length > 2 * MAX_SIGHTINGS) return `${all.length} sightings`;
+      const sightings = all.map((each) => ({ ...each, mayHold: each.mayHold !== 0 }));
+      return leases({ kind: 'nonVoters', sightings });
+    });
   if (id === WIRE) return read(Wire, (body) => wireMessage(ring, body));
   if (id === SERVICE_BUILD) return read(Services, ({ services }) => ({ kind: 'services', ring, services }));
   return `unknown id ${id}`;

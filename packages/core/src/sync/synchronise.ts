@@ -16,10 +16,10 @@ import type { ForgottenLeases } from './forgotten-leases.js';
 import {
   decodeSync,
   encodeBarrier,
+  encodeLeases,
   encodeQuorum,
   encodeServices,
   encodeStable,
-  encodeStarted,
   encodeWire,
   type WireOffers,
 } from './messages.js';
@@ -250,8 +250,8 @@ export class Synchronisation {
     const services = able.map(({ identity }) => identity.service);
     const { own } = this.stable;
     if (own !== undefined) this.send(FOREIGN_SYNC_GROUP, encodeStable(ring, own));
-    const forgotten = this.leases?.begin() ?? 0;
-    if (forgotten > 0 && members.length > 1) this.send(FOREIGN_SYNC_GROUP, encodeStarted(ring, forgotten));
+    for (const report of this.leases?.begin() ?? [])
+      if (members.length > 1) this.send(FOREIGN_SYNC_GROUP, encodeLeases(ring, report));
     // Sent before the classic list: when all classic lists have arrived, so have these messages.
     if (this.foreign.length > 0) {
       const offers = this.foreign.filter(({ participation }) => !participation.disabled);
@@ -317,9 +317,8 @@ export class Synchronisation {
       if (foreign && message.inventory) round.inventories.set(from, message.inventory);
       if (foreign) round.releases.set(from, message.release);
       if (foreign) this.tokens?.record(from, message);
-    } else if (message.kind === 'started') {
-      if (foreign && round.list === undefined && from !== this.me)
-        this.leases?.record(from, message.milliseconds);
+    } else if (message.kind === 'leases') {
+      if (foreign && round.list === undefined && from !== this.me) this.leases?.record(from, message.report);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
     else this.barrier(round, from);

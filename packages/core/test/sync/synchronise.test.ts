@@ -481,7 +481,7 @@ describe('messages of synchronisation', () => {
           typeof decoded === 'string' ||
             decoded.kind === 'barrier' ||
             decoded.kind === 'quorum' ||
-            decoded.kind === 'started' ||
+            decoded.kind === 'leases' ||
             decoded.kind === 'stable' ||
             (decoded.kind === 'wire' ? decoded.offers.size <= 1024 : decoded.services.length <= 128),
         );

@@ -1,7 +1,7 @@
 import type { Timer } from '@coterie/contract';
 import type { FailureContext } from './context.js';
 
-const SAMPLES_PER_TOKEN = 5;
+export const SAMPLES_PER_TOKEN = 5;
 /** The shortest delay of a timer that indicates a pause. */
 const MIN_PAUSE_MS = 10;
 /**
