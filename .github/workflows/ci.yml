@@ -28,7 +28,7 @@ jobs:
           - { node: 20, suites: quick long, shard: 1/1 }
           - { node: 22, suites: quick long, shard: 1/1 }
           - { node: 26, suites: quick long, shard: 1/1 }
-    timeout-minutes: ${{ contains(matrix.suites, 'slow') && 120 || 40 }}
+    timeout-minutes: ${{ contains(matrix.suites, 'slow') && 120 || 55 }}
     # The tests need root, namespaces and the packages of Debian 12.
     container:
       image: node:${{ matrix.node }}-bookworm

@@ -2,7 +2,6 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { TESTS_OF_PACKAGE } from './suites.mjs';
 
 /** A release changes every package.json, and a test is no change of its package. */
 const OF_PACKAGE = /^((?:packages|examples)\/[^/]+)\/(?!test\/|package\.json$)/;
@@ -32,30 +31,22 @@ export function recentChanges(root) {
  * @param {string} root
  * @param {readonly string[]} files test files, whose order breaks ties
  * @param {readonly string[][]} changes those of {@link recentChanges}
- * @returns {{ changed: string[], related: string[] }} the tests that have changed or import a changed helper, and those
- * that are in a changed package, name it or exercise it, each by their latest change
+ * @returns {string[]} for each change in turn, the tests that it has changed, those that import a helper that it has
+ * changed, and those of the packages that it has changed
  */
 export function concernedTests(root, files, changes) {
-  const tests = files.map((file) => {
-    const text = readFileSync(join(root, file), 'utf8');
-    const all = (pattern) => Array.from(text.matchAll(pattern), ([, match]) => match);
-    return {
-      file,
-      helpers: all(/from '(\.[^']+)\.js'/g).map((path) => posix.join(file, '..', `${path}.ts`)),
-      named: all(/(?:@coterie|packages)\/([\w-]+)/g).map((name) => `packages/${name}`),
-    };
+  const helpersOf = (file) =>
+    Array.from(readFileSync(join(root, file), 'utf8').matchAll(/from '(\.[^']+)\.js'/g), ([, path]) =>
+      posix.join(file, '..', `${path}.ts`),
+    );
+  const helpers = new Map(files.map((file) => [file, helpersOf(file)]));
+  const concerned = changes.flatMap((paths) => {
+    const packages = paths.flatMap((path) => OF_PACKAGE.exec(path)?.[1] ?? []);
+    return [
+      ...files.filter((file) => paths.includes(file)),
+      ...files.filter((file) => helpers.get(file)?.some((path) => paths.includes(path))),
+      ...files.filter((file) => packages.some((folder) => file.startsWith(`${folder}/`))),
+    ];
   });
-  const [changed, related] = [new Set(), new Set()];
-  for (const paths of changes) {
-    const packages = [...new Set(paths.flatMap((path) => OF_PACKAGE.exec(path)?.[1] ?? []))];
-    const add = (to, isConcerned) => tests.filter(isConcerned).forEach(({ file }) => to.add(file));
-    add(changed, ({ file }) => paths.includes(file));
-    add(changed, ({ helpers }) => helpers.some((path) => paths.includes(path)));
-    add(related, ({ file }) => packages.some((folder) => file.startsWith(`${folder}/`)));
-    const listed = packages.flatMap((folder) => TESTS_OF_PACKAGE[posix.relative('packages', folder)] ?? []);
-    for (const start of listed) if (!start.endsWith('/')) add(related, ({ file }) => file.startsWith(start));
-    add(related, ({ named }) => named.some((prefix) => packages.some((folder) => folder.startsWith(prefix))));
-    add(related, ({ file }) => listed.some((start) => file.startsWith(start)));
-  }
-  return { changed: [...changed], related: [...related] };
+  return [...new Set(concerned)];
 }

@@ -37,7 +37,7 @@ export class Pool {
    * Starts the jobs in their order, and waits for their end. A job counts with its recorded load, or with its present
    * one if that is higher.
    *
-   * @param {readonly Job[]} jobs
+   * @param {Iterable<Job>} jobs
    * @param {(job: Job, cgroup: string | undefined) => Promise<void>} run must not reject
    */
   async run(jobs, run) {

@@ -33,6 +33,7 @@ export default class FileReporter extends Mocha.reporters.Base {
     const now = performance.now.bind(performance);
     const failed = [];
     const failedFiles = [];
+    const skippedFiles = [];
     const durationsMs = {};
     let file;
     /** For scripts/test/deadline.mjs. */
@@ -53,7 +54,16 @@ export default class FileReporter extends Mocha.reporters.Base {
       const { passes, failures, pending } = this.stats;
       writeFileSync(
         `${path}.new`,
-        JSON.stringify({ passes, failures, pending, failed, failedFiles, durationsMs, running }),
+        JSON.stringify({
+          passes,
+          failures,
+          pending,
+          failed,
+          failedFiles,
+          skippedFiles,
+          durationsMs,
+          running,
+        }),
       );
       renameSync(`${path}.new`, path);
     };
@@ -81,7 +91,8 @@ export default class FileReporter extends Mocha.reporters.Base {
         const [at, cpuMs] = [now(), cpuMsOf(TEST_CGROUP)];
         durationsMs[file] = [at - before.at, cpuMs === undefined ? undefined : cpuMs - before.cpuMs];
         print(resultLine(file, durationsMs[file], { passes, failures, pending }));
-        record(file, { passes, pending, durationsMs: { [file]: durationsMs[file] } });
+        if (pending > 0) skippedFiles.push(file);
+        record(file, { passes, pending, skippedFiles, durationsMs: { [file]: durationsMs[file] } });
         before = { ...this.stats, at, cpuMs: cpuMs ?? 0 };
       }
       file = next;

@@ -3,8 +3,10 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { concernedTests, recentChanges } from './changes.mjs';
+import { rotationOf, shardJobs } from './ci-shard.mjs';
 import { cpuMsOf } from './cpu-meter.mjs';
-import { DeadlineWatch } from './deadline.mjs';
+import { deadlinesOf, DeadlineWatch } from './deadline.mjs';
+import { DURATIONS } from './durations.mjs';
 import { runInfiniband } from './infiniband.mjs';
 import { mainRuntime, ownRuntime } from '../run/main-runtime.mjs';
 import { compiledOf, filesOf, groupOf, projectOf } from './plan.mjs';
@@ -12,8 +14,8 @@ import { Pool } from './pool.mjs';
 import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
 import { runSanitizers } from './sanitizers.mjs';
-import { jobsOf, minutesOf, rounds, shard, shuffled, stagesOf } from './schedule.mjs';
-import { CI_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
+import { minutesOf, shard, stagesOf } from './schedule.mjs';
+import { PORTABLE, SCRIPTS } from './suites.mjs';
 import { recorded, resultLine, Verdict } from './verdict.mjs';
 
 /** These tests load the bundles, as users do. The others import single modules, or plant bugs in them. */
@@ -34,6 +36,7 @@ export async function runTests(targets, options) {
 }
 
 async function runStages(targets, options, verdict) {
+  const ci = targets.includes('ci') ? deadlinesOf(process.env, () => performance.now()) : undefined;
   let files = filesOf(targets);
   const runtime = files.every((file) => PORTABLE.includes(groupOf(file).suite)) ? ownRuntime : mainRuntime();
   if (!(await install({ tools: true }))) throw new Error('the installation');
@@ -41,53 +44,60 @@ async function runStages(targets, options, verdict) {
   if (!(await (options.resume || projects.has('test') ? build() : buildOnly(...projects))))
     throw new Error('the build');
 
-  let others = targets.includes('ci') ? filesOf(['slow']).filter((file) => !files.includes(file)) : [];
+  let others = ci ? filesOf(['slow']).filter((file) => !files.includes(file)) : [];
   if (options.shard !== undefined) [files, others] = [files, others].map((all) => shard(all, options.shard));
   const progress = options.resume ? await resume([files, options.title], verdict) : undefined;
-  const how = { runtime, portableRuntime: ownRuntime, title: options.title, progress, msLeft: undefined };
+  const how = { runtime, portableRuntime: ownRuntime, title: options.title, progress, deadline: ci?.fixed };
   await runFiles(files, how, verdict);
-  if (targets.includes('ci') && runtime.node !== ownRuntime.node) {
+  if (ci && runtime.node !== ownRuntime.node) {
     console.log(`The quick tests run again, on ${runtime.node}.`);
     const quick = files.filter((file) => groupOf(file).suite === 'quick');
     await runFiles(quick, { ...how, portableRuntime: runtime, progress: undefined }, verdict);
   }
-  if (others.length > 0) await runUntilDeadline(others, how, verdict);
+  if (ci && ci.fixed.msLeft() <= 0)
+    throw new Error(`The fixed part of CI did not end within the limit of ${ci.minutes} minutes.`);
+  if (ci) await runShard(others, { ...how, deadline: ci.shard }, verdict);
   progress?.finish();
   if (options.title !== undefined && verdict.passes + verdict.failures + verdict.pending === 0)
     throw new Error('No test has such a title.');
 }
 
-/** Runs as many of the files as CI has time for, and first those that the recent changes concern. */
-async function runUntilDeadline(files, how, verdict) {
-  const { sourceSeed } = await import('../../test/support/dist/source-seed.js');
-  console.log(`COTERIE_SEED=${sourceSeed()} orders the shard, and selects the seeds of the campaigns.`);
-  const all = shuffled(files, sourceSeed());
+/** Runs as many of the files as CI has time for: the tests of the latest commits, and then those that passed longest ago. */
+async function runShard(files, how, verdict) {
   const hasHistory = existsSync(join(root, '.git'));
   if (!hasHistory) console.log('This is no git clone, so the shard cannot prefer what has changed.');
-  const { changed, related } = concernedTests(root, all, hasHistory ? recentChanges(root) : []);
-  const installMs = 1000 * Number(process.env.CI_INSTALL_SECONDS ?? 0);
-  const msLeft = () => 60_000 * CI_MINUTES.deadline - installMs - performance.now();
-  const due = new Set(changed);
-  for (const round of rounds({ changed, related, all }, () => msLeft() / 60_000)) {
-    for (const file of round) due.add(file);
-    await runFiles(round, { ...how, msLeft }, verdict);
-  }
+  const rotation = rotationOf(files, DURATIONS).filter((file) => !how.progress?.earlier.has(file));
+  const changed = concernedTests(root, rotation, hasHistory ? recentChanges(root) : []);
+  const pool = new Pool();
+  await pool.run(shardJobs({ changed, rotation }, how.deadline.msLeft), runnerOf(how, verdict));
+  await pool.close();
   const hasRun = (file) => file in verdict.durationsMs;
-  for (const file of due) if (!hasRun(file)) console.log(`No time was left for ${file}`);
   console.log(
-    `${related.filter(hasRun).length} of the ${related.length} slow test files of changed packages have run.`,
+    `The shard has run ${files.filter(hasRun).length} of ${files.length} slow test files, ` +
+      `and ${changed.filter(hasRun).length} of the ${changed.length} that the changes since the last release concern.`,
   );
+  const next = rotation.find((file) => !hasRun(file));
+  if (next !== undefined)
+    console.log(`The next in the rotation is ${next}. Its last pass: ${DURATIONS[next]?.[2] ?? 'none'}.`);
 }
 
-async function runFiles(all, { runtime, portableRuntime, title, progress, msLeft }, verdict) {
-  const files = all.filter((file) => !progress?.earlier.has(file));
+async function runFiles(all, how, verdict) {
+  const files = all.filter((file) => !how.progress?.earlier.has(file));
   if (minutesOf(files) > 3)
     console.log(`${files.length} files: about ${minutesOf(files).toFixed(0)} minutes on two cores.`);
-  /** @param {import('./schedule.mjs').Job} job @param {string | undefined} cgroup */
-  const run = async (job, cgroup) => {
-    if (msLeft?.() <= 0) return;
+  const [pool, run] = [new Pool(), runnerOf(how, verdict)];
+  const { portable, background, alone, shared } = stagesOf(files);
+  await pool.run(portable, run);
+  await Promise.all([pool.run(background, run), pool.run([...alone, ...shared], run)]);
+  await pool.close();
+}
+
+/** @returns {(job: import('./schedule.mjs').Job, cgroup: string | undefined) => Promise<void>} */
+function runnerOf({ runtime, portableRuntime, title, progress, deadline }, verdict) {
+  return async (job, cgroup) => {
+    if (deadline?.msLeft() <= 0) return;
     const { node, env } = PORTABLE.includes(job.suite) ? portableRuntime : runtime;
-    const how = { node, env: { ...env, TEST_CGROUP: cgroup }, progress, msLeft };
+    const how = { node, env: { ...env, TEST_CGROUP: cgroup }, progress, deadline };
     try {
       progress?.checkTree();
       await (SCRIPTS.includes(job.suite) ? script(job, how, verdict) : mocha(job, title, how, verdict));
@@ -95,11 +105,6 @@ async function runFiles(all, { runtime, portableRuntime, title, progress, msLeft
       verdict.fail(`${job.files[0]}: ${error.message}`);
     }
   };
-  const pool = new Pool();
-  const { portable, background, alone, shared } = stagesOf(jobsOf(files));
-  await pool.run(portable, run);
-  await Promise.all([pool.run(background, run), pool.run([...alone, ...shared], run)]);
-  await pool.close();
 }
 
 /** Adds what an interrupted run has found to the verdict. Its units are those of scripts/test/reporter.mjs. */
@@ -115,8 +120,10 @@ async function resume(selection, verdict) {
   return progress;
 }
 
-async function lint({ env }, verdict) {
-  if ((await runProgram(['npm', 'run', '--silent', 'lint'], { env })) !== 0) verdict.fail('lint');
+async function lint({ env, deadline }, verdict) {
+  const signal = deadline && AbortSignal.timeout(Math.max(0, Math.ceil(deadline.msLeft())));
+  const code = await runProgram(['npm', 'run', '--silent', 'lint'], { env, signal });
+  if (code !== 0) verdict.fail(signal?.aborted ? 'lint was ended at the deadline.' : 'lint');
 }
 
 /** A script counts as one test file. */
@@ -127,22 +134,23 @@ async function script({ suite }, how, verdict) {
   own.durationsMs = { [suite]: [performance.now() - own.began, cpuMsOf(how.env.TEST_CGROUP)] };
   console.log(resultLine(suite, own.durationsMs[suite], own));
   own.failedFiles = own.failures > 0 ? [suite] : [];
+  own.skippedFiles = own.pending > 0 ? [suite] : [];
   verdict.add(own);
   how.progress?.record(suite, own);
 }
 
-/** Runs the files in one process, which ends at the deadline of `msLeft`, if there is one. */
+/** Runs the files in one process, which ends at the deadline, if there is one. */
 export async function mocha(
   { suite, files, background = false },
   title,
-  { node, env, progress, msLeft },
+  { node, env, progress, deadline },
   verdict,
 ) {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-test-'));
   const file = join(folder, 'account.json');
   const beside = (name) => join(import.meta.dirname, name);
   const running = () => recorded(`${file}.partial`)?.running ?? { file: files[0], results: 0 };
-  const watch = msLeft && new DeadlineWatch(running, msLeft);
+  const watch = deadline && new DeadlineWatch(running, deadline);
   const minTimeoutMs = MIN_TIMEOUT_MS[suite] ?? 0;
   const code = await runProgram(
     [

@@ -1,7 +1,5 @@
-/** Divides test files by their recorded durations: into processes, into shards, and into what fits a budget. */
-import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** Divides test files by their recorded durations: into processes, and into shards. */
+import { DURATIONS } from './durations.mjs';
 import { groupOf } from './plan.mjs';
 import { PORTABLE } from './suites.mjs';
 
@@ -16,9 +14,6 @@ import { PORTABLE } from './suites.mjs';
  * @property {boolean} [background] a simulation does not depend on real time, so it takes what the others leave of the CPUs
  */
 
-export const RECORD = join(import.meta.dirname, 'durations.json');
-/** @type {Record<string, [seconds: number, cpuSeconds?: number]>} */
-const DURATIONS = JSON.parse(readFileSync(RECORD, 'utf8'));
 /** For a file without a record. */
 const TYPICAL_SECONDS = { quick: 0.5, long: 8 };
 const TYPICAL_LOAD = 0.5;
@@ -37,14 +32,14 @@ export function costOf(file) {
   return { seconds: suite === 'simulation' ? Math.min(seconds, cpuSeconds) : seconds, cpuSeconds };
 }
 
-/** @param {readonly string[]} files @returns {Job[]} the longest first, so that all end at about the same time */
-export function jobsOf(files) {
+/** @param {readonly string[]} files @returns {Job[]} in the order of their first files */
+export function jobsOf(files, batchSeconds = BATCH_SECONDS) {
   const jobs = new Map();
   let batch = 0;
-  for (const file of files.toSorted()) {
+  for (const file of files) {
     const [group, { seconds, cpuSeconds }] = [groupOf(file), costOf(file)];
     const background = group.suite === 'simulation';
-    if (background && jobs.get(batch)?.cpuSeconds + cpuSeconds > BATCH_SECONDS) batch++;
+    if (background && jobs.get(batch)?.cpuSeconds + cpuSeconds > batchSeconds) batch++;
     const key = background ? batch : PORTABLE.includes(group.suite) || group.together ? group : file;
     if (!jobs.has(key)) jobs.set(key, { ...group, background, files: [], seconds: 0, cpuSeconds: 0 });
     const job = jobs.get(key);
@@ -54,11 +49,17 @@ export function jobsOf(files) {
     // The pool measures what a job takes beyond one core.
     job.load = Math.min(1, job.cpuSeconds / job.seconds || 1);
   }
-  return [...jobs.values()].sort((a, b) => b.seconds - a.seconds);
+  return [...jobs.values()];
 }
 
-/** @param {readonly Job[]} jobs @returns the portable ones run first, and the background beside the last two stages */
-export function stagesOf(jobs) {
+/**
+ * The portable jobs run first, and the background runs during the last two stages. Each stage begins with its longest job,
+ * so that all end at about the same time.
+ *
+ * @param {readonly string[]} files
+ */
+export function stagesOf(files) {
+  const jobs = jobsOf(files.toSorted()).sort((a, b) => b.seconds - a.seconds);
   const slow = jobs.filter(({ suite }) => !PORTABLE.includes(suite));
   return {
     portable: jobs.filter(({ suite }) => PORTABLE.includes(suite)),
@@ -70,44 +71,12 @@ export function stagesOf(jobs) {
 
 /** @param {readonly string[]} files @returns {number} an estimate for two cores */
 export function minutesOf(files) {
-  const { portable, background, alone, shared } = stagesOf(jobsOf(files));
+  const { portable, background, alone, shared } = stagesOf(files);
   const sum = (jobs, what) => jobs.reduce((total, job) => total + job[what], 0);
   const together = (jobs) =>
     Math.max(sum(jobs, 'cpuSeconds') / BUSY_CORES, ...jobs.map(({ seconds }) => seconds));
   const foreground = sum(alone, 'seconds') + together(shared);
   return (together(portable) + Math.max(foreground, together([...alone, ...shared, ...background]))) / 60;
-}
-
-/** @param {readonly string[]} files @param {number} seed @returns {string[]} in an order that follows from the seed */
-export function shuffled(files, seed) {
-  const rank = (file) => createHash('sha256').update(`${seed} ${file}`).digest().readUInt32BE();
-  return files.toSorted((a, b) => rank(a) - rank(b));
-}
-
-/**
- * Yields the rounds of CI's shard. Each is planned when the one before has ended, so a wrong estimate costs only less
- * urgent tests. The changed tests first leave a third of the time, because they accumulate until the next release.
- *
- * @param {Record<'changed' | 'related' | 'all', readonly string[]>} tests each with the most urgent first
- * @param {() => number} minutesLeft
- * @returns {Generator<string[]>}
- */
-export function* rounds({ changed, related, all }, minutesLeft) {
-  const taken = new Set();
-  for (const { files, share } of [
-    { files: changed, share: 2 / 3 },
-    { files: related, share: 1 },
-    { files: changed, share: 1 },
-    { files: all, share: 1 },
-  ]) {
-    const left = minutesLeft();
-    const fitting = files.filter((file) => !taken.has(file) && minutesOf([file]) <= left);
-    const minutes = Math.max(share * left, minutesOf(fitting.slice(0, 1)));
-    const round = [];
-    for (const file of fitting) if (minutesOf([...round, file]) <= minutes) round.push(file);
-    for (const file of round) taken.add(file);
-    if (round.length > 0) yield round;
-  }
 }
 
 /** @param {readonly string[]} files @param {string} which `I/N` @returns {string[]} one of N parts that take about as long */

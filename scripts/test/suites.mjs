@@ -26,92 +26,13 @@ const ALWAYS = {
 };
 
 /**
- * The shard of `.ci/run` ends at the deadline, which includes the installation and the build. Those leave about `planned`
- * minutes on a new machine: each slow test file must fit into them beside the fixed part. A test that seems to hang gets
- * until `overtime`.
+ * `.ci/run` ends within `total` minutes, which include the installation and the build. The last minutes are `overtime`, in
+ * which only a test that seems to hang continues. The tests of the latest commits get the minutes of `changes`.
  */
-export const CI_MINUTES = { planned: 25, deadline: 26, overtime: 29 };
+export const CI_MINUTES = { total: 45, overtime: 3, changes: 10 };
 
-const RING = [
-  'test/faults/',
-  'test/survival/',
-  'test/simulation/',
-  'packages/testkit/test/simulation/',
-  'test/interop/',
-];
-const SINGLETONS = ['test/faults/singleton', 'test/faults/cluster-stop'];
-const SAM = [
-  ...SINGLETONS,
-  'test/e2e/ordinary/sam',
-  'test/e2e/ordinary/signals',
-  'test/e2e/ordinary/with-address',
-  'test/faults/supervised-programs',
-  'test/faults/floating-address',
-];
-const PLUGINS = ['test/e2e/ordinary/', 'test/e2e/containment/', 'test/e2e/author/'];
-const DURABILITY = ['test/survival/', 'test/faults/rollouts', 'test/simulation/service/'];
-
-/**
- * The slow tests that exercise a package without naming it, as those of whole daemons do. Each entry is the beginning of
- * paths. Files come before the tests that name the package, and folders after them.
- *
- * @type {Readonly<Record<string, readonly string[]>>}
- */
-export const TESTS_OF_PACKAGE = {
-  'c-client': ['test/e2e/c-client', 'test/interop/'],
-  cli: [
-    'test/e2e/why',
-    'test/faults/diagnoses',
-    'test/faults/verdicts',
-    'test/e2e/dashboard',
-    'test/faults/dashboard',
-    'test/deployment/packaging/plugin-changes',
-    ...PLUGINS,
-  ],
-  'cli-kit': ['packages/cli/test/processes/', 'test/e2e/author/'],
-  config: [
-    'test/interop/stock-files',
-    'test/interop/effective-settings',
-    'test/faults/nodelists',
-    'test/faults/names',
-    'test/e2e/ordinary/',
-  ],
-  contract: [...DURABILITY, ...PLUGINS, 'packages/engine-sam/test/processes/'],
-  core: [...PLUGINS, ...RING],
-  'create-coterie': ['test/e2e/author/generated', 'test/e2e/tutorial', 'test/deployment/packaging/'],
-  define: ['test/e2e/jobs/', 'test/e2e/table', ...PLUGINS, ...DURABILITY],
-  'engine-admin': ['packages/cli/test/processes/config-apply', 'test/faults/cluster-life'],
-  'engine-cfg': ['test/faults/transport-reload', 'test/interop/'],
-  'engine-checkpoints': ['test/e2e/checkpoints', 'test/e2e/openais'],
-  'engine-confdb': ['test/e2e/cluster-map', 'test/interop/'],
-  'engine-cpg': ['test/faults/large-messages', 'test/interop/'],
-  'engine-history': ['test/faults/history', 'test/e2e/why'],
-  'engine-locks': [...SINGLETONS, 'test/faults/cut-off', 'test/e2e/ordinary/'],
-  'engine-quorum': [...SINGLETONS, 'test/interop/qdevice', 'test/faults/', 'test/interop/'],
-  'engine-sam': [...SAM, 'test/interop/libsam'],
-  http: ['test/e2e/http', 'test/e2e/dashboard', 'test/e2e/web/'],
-  'ipc-qb': ['test/faults/other-users', 'test/interop/'],
-  member: ['test/e2e/member-', 'test/faults/rollouts', 'test/survival/processes/', 'test/e2e/ordinary/'],
-  metrics: ['test/e2e/metrics', 'test/e2e/health', 'test/interop/prometheus'],
-  observe: ['test/e2e/why', 'test/faults/diagnoses', 'test/faults/sick-node', 'test/faults/verdicts'],
-  platform: ['test/faults/hung-disk', 'test/faults/stalls', ...PLUGINS],
-  sdk: PLUGINS,
-  'store-leveldb': ['test/e2e/define-durable', 'test/e2e/repair', 'test/survival/processes/'],
-  testkit: ['test/simulation/', 'test/survival/simulation/'],
-  totem: [
-    'test/faults/sick-node',
-    'test/faults/harmless-quarantine',
-    'test/faults/stalls',
-    'test/faults/cut-off',
-    'test/faults/goodbye',
-    ...RING,
-  ],
-  'transport-ib': [],
-  'transport-knet': ['test/interop/knet', 'test/faults/mtu', 'test/faults/sick-node', 'test/faults/'],
-  'transport-udp': ['test/e2e/rings', 'test/interop/interop'],
-  'udp-sockets': ['test/faults/offloads', 'test/faults/goodbye', 'test/faults/'],
-  web: ['test/e2e/web/', 'test/deployment/packaging/web.'],
-};
+/** The cap on the recorded CPU time of the tier `slow`. Do not raise it: make room for a new test instead. */
+export const MAX_SLOW_CPU_MINUTES = 177;
 
 /**
  * @typedef {object} Group Test files. Each gets a process of its own, unless it is portable, a simulation or `together`.

@@ -16,7 +16,8 @@ export function resultLine(file, [clockMs, cpuMs], { passes, failures, pending }
   return `${failures > 0 ? 'FAIL' : pending > 0 ? 'skip' : 'ok  '} ${times}  ${file}${tests > 0 ? ` (${passes} of ${tests})` : ''}`;
 }
 
-function write(file, text) {
+/** Replaces a file in one step. @param {string} file @param {string} text */
+export function write(file, text) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.${process.pid}`, `${text}\n`);
   renameSync(`${file}.${process.pid}`, file);
@@ -30,41 +31,35 @@ export class Verdict {
   /** The failures with their reasons. */
   failed = [];
   failedFiles = [];
+  /** The files with a skipped test. */
+  skippedFiles = [];
   /** @type {Record<string, Duration>} By test file. */
   durationsMs = {};
   began = performance.now();
 
   /** @param account the file of scripts/test/reporter.mjs */
-  add({ passes = 0, failures = 0, pending = 0, failed = [], failedFiles = [], durationsMs = {} }) {
+  add({
+    passes = 0,
+    failures = 0,
+    pending = 0,
+    failed = [],
+    failedFiles = [],
+    skippedFiles = [],
+    durationsMs = {},
+  }) {
     Object.assign(this.durationsMs, durationsMs);
     this.passes += passes;
     this.failures += failures;
     this.pending += pending;
     this.failed.push(...failed);
     this.failedFiles.push(...failedFiles);
+    this.skippedFiles.push(...skippedFiles);
   }
 
   /** @param what a failure that is not one of a test */
   fail(what) {
     this.failures++;
     this.failed.push(what);
-  }
-
-  /**
-   * Updates the seconds of each test file that has passed, on the clock and of CPU time.
-   *
-   * @param {string} durationsFile
-   * @param {readonly string[]} files all that exist
-   */
-  recordDurations(durationsFile, files) {
-    const earlier = recorded(durationsFile) ?? {};
-    const lines = files.toSorted().flatMap((file) => {
-      const measured = this.failedFiles.includes(file) ? undefined : this.durationsMs[file];
-      const seconds =
-        measured?.flatMap((ms) => (typeof ms === 'number' ? Math.ceil(ms / 100) / 10 : [])) ?? earlier[file];
-      return seconds === undefined ? [] : `  "${file}": [${seconds.join(', ')}]`;
-    });
-    write(durationsFile, `{\n${lines.join(',\n')}\n}`);
   }
 
   /** Updates the list of the files whose last run failed. @param {string} failuresFile */

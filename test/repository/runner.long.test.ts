@@ -8,7 +8,7 @@ import { ROOT } from '@coterie/test-support';
 
 const load = (path: string): Promise<unknown> => import(pathToFileURL(join(ROOT, path)).href);
 const { CI_MINUTES, SCRIPTS } = (await load('scripts/test/suites.mjs')) as {
-  CI_MINUTES: { planned: number };
+  CI_MINUTES: Record<'total' | 'overtime' | 'changes', number>;
   SCRIPTS: readonly string[];
 };
 const plan = (await load('scripts/test/plan.mjs')) as {
@@ -24,7 +24,6 @@ const { Verdict, recorded } = (await load('scripts/test/verdict.mjs')) as {
   Verdict: new () => {
     add(account: unknown): void;
     recordFailures(file: string): void;
-    recordDurations(file: string, files: readonly string[]): void;
   };
   recorded(file: string): unknown;
 };
@@ -51,7 +50,8 @@ describe('The test runner', () => {
     for (const suite of ['lint', 'quick', 'long', 'simulation', 'e2e', 'faults', 'interop'])
       assert.ok(suites.includes(suite), suite);
     // The quick tests run on two versions of Node.js.
-    const left = CI_MINUTES.planned - minutesOf(filesOf('ci')) - minutesOf(filesOf('quick'));
+    const fixed = minutesOf(filesOf('ci')) + minutesOf(filesOf('quick'));
+    const left = CI_MINUTES.total - CI_MINUTES.overtime - CI_MINUTES.changes - fixed;
     const tooLong = filesOf('slow').filter((file) => minutesOf([file]) > left);
     assert.deepEqual(tooLong, [], `split what takes over ${left.toFixed(1)} minutes: ${tooLong.join(' ')}`);
   });
@@ -96,7 +96,10 @@ describe('The test runner', () => {
 
     function run(title: string) {
       const [file, account] = [join(folder, 'sample.cjs'), join(folder, 'account')];
-      writeFileSync(file, "describe('a', () => { it('good', () => {}); it('bad', () => a.b); });");
+      writeFileSync(
+        file,
+        "describe('a', () => { it('good', () => {}); it('bad', () => a.b); it('later'); });",
+      );
       const options = [
         '-r',
         './scripts/test/select.mjs',
@@ -124,16 +127,9 @@ describe('The test runner', () => {
       assert.match(account, /"durationsMs":\{"[^"]*sample\.cjs":\[[\d.]+,/);
     });
 
-    it('records what has passed, keeps what has not run, and drops what is gone', () => {
-      const file = join(folder, 'durations');
-      writeFileSync(file, JSON.stringify({ failed: [1, 1], gone: [2, 2], old: [3, 3], passed: [4, 4] }));
-      const verdict = new Verdict();
-      verdict.add({
-        failedFiles: ['failed'],
-        durationsMs: { failed: [9e5, 9], passed: [7001, 2000], new: [50, null] },
-      });
-      verdict.recordDurations(file, ['passed', 'old', 'new', 'failed', 'unknown']);
-      assert.deepEqual(recorded(file), { failed: [1, 1], new: [0.1], old: [3, 3], passed: [7.1, 2] });
+    it('reports a file with a skipped test', () => {
+      assert.match(run('a good').account, /"skippedFiles":\[\]/);
+      assert.match(run('a later').account, /"skippedFiles":\["[^"]*sample\.cjs"\]/);
     });
 
     it('remembers a failed file until it has passed', () => {
