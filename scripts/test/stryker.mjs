@@ -1,24 +1,26 @@
 /**
- * `npm run stryker -- [SOURCE [TEST...]]` runs mutation testing on all files of scripts/test/mutated.mjs, or on one
+ * `npm run stryker -- [SOURCE [TEST...]] [--record]` runs mutation testing on all files of scripts/test/mutated.mjs, or on one
  * source file: see docs/internals/verification.md.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { buildOnly, install, root } from '../build/ready.mjs';
 import { linesOfDeclarations } from './declarations.mjs';
 import { MUTATED, packageOf, partsOf, testsOf } from './mutated.mjs';
+import { complaintOf, recordScore, SCORES, scoreOf } from './mutation-scores.mjs';
 import { compiledOf, filesOf, projectOf } from './plan.mjs';
+import { recorded } from './verdict.mjs';
 
 /**
  * npx fetches these, so that no other command installs them. Later versions of Stryker need Node.js 22, and its runner
  * does not load with mocha 12.
  */
 const TOOLS = ['@stryker-mutator/core@~9.6.1', '@stryker-mutator/mocha-runner@~9.6.1', 'mocha@11'];
-/** The percentage of a file's mutants that its tests have to kill. */
-const MIN_SCORE = 90;
 const FOLDER = join(root, 'build/stryker');
+const REPORT = join(FOLDER, 'report.json');
 
 /**
  * Selects the lines of a compiled file that are our own code. The compiler puts its helpers in front of the imports,
@@ -58,14 +60,14 @@ function passesTwice(folder, spec) {
   return status === 0;
 }
 
-/** @param {string} source @param {readonly string[]} tests @returns {boolean} whether the score suffices */
+/** @param {string} source @param {readonly string[]} tests @returns {number | undefined} the score, if there is one */
 function mutate(source, tests) {
   const folder = packageOf(source);
   const { file: path, names } = partsOf(source);
   const built = path.replace(`${folder}/src/`, 'dist/').replace(/\.ts$/, '.js');
   const spec = tests.map((test) => join(root, compiledOf(test)));
   console.log(`\n${source}`);
-  if (!passesTwice(folder, spec)) return false;
+  if (!passesTwice(folder, spec)) return undefined;
   const config = {
     testRunner: 'mocha',
     plugins: ['@stryker-mutator/mocha-runner'],
@@ -85,12 +87,13 @@ function mutate(source, tests) {
     tempDirName: join(FOLDER, 'backup'),
     concurrency: Math.max(1, availableParallelism() - 1),
     timeoutFactor: 3,
-    reporters: ['clear-text', 'progress-append-only'],
+    reporters: ['clear-text', 'progress-append-only', 'json'],
+    jsonReporter: { fileName: REPORT },
     clearTextReporter: { reportTests: false, logTests: false },
-    thresholds: { high: MIN_SCORE, low: MIN_SCORE, break: MIN_SCORE },
   };
   const file = join(FOLDER, 'config.json');
   mkdirSync(FOLDER, { recursive: true });
+  rmSync(REPORT, { force: true });
   writeFileSync(file, JSON.stringify(config));
   const packages = TOOLS.map((tool) => `--package=${tool}`);
   const { status, signal } = spawnSync('npx', ['--yes', ...packages, 'stryker', 'run', file], {
@@ -98,17 +101,33 @@ function mutate(source, tests) {
     stdio: 'inherit',
   });
   if (signal !== null) process.exit(1);
-  return status === 0;
+  return status === 0 ? scoreOf(recorded(REPORT)) : undefined;
 }
 
-const [only, ...given] = process.argv.slice(2);
-const listed = Object.keys(MUTATED).filter((source) => only === undefined || partsOf(source).file === only);
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { record: { type: 'boolean' } },
+});
+const [only, ...given] = positionals;
+const listed = Object.keys(MUTATED).filter((source) =>
+  [undefined, source, partsOf(source).file].includes(only),
+);
+if (values.record && (listed.length === 0 || given.length > 0)) {
+  console.error('--record takes only entries of scripts/test/mutated.mjs, with their listed tests.');
+  process.exit(1);
+}
 const runs = (listed.length > 0 ? listed : [only]).map((source) => ({
   source,
   tests: filesOf(given.length > 0 ? given : testsOf(source)),
 }));
 const projects = new Set(runs.flatMap(({ tests }) => tests.map(projectOf)));
 if (!(await install({ tools: true })) || !(await buildOnly(...projects))) process.exit(1);
-const failed = runs.filter(({ source, tests }) => !mutate(source, tests));
-for (const { source } of failed) console.log(`${source} has no score of ${MIN_SCORE} % or more.`);
-process.exitCode = failed.length > 0 ? 1 : 0;
+const complaints = runs.flatMap(({ source, tests }) => {
+  const score = mutate(source, tests);
+  const complaint = complaintOf(source, score, recorded(SCORES));
+  // A whole run takes hours, so each score is saved at once.
+  if (values.record && score !== undefined) recordScore(SCORES, source, score, Object.keys(MUTATED));
+  return complaint ?? [];
+});
+for (const complaint of complaints) console.log(complaint);
+process.exitCode = complaints.length > 0 ? 1 : 0;
