@@ -14,18 +14,13 @@ import { QuorumClient } from '@coterie/engine-quorum/client';
 import { supervise } from '@coterie/engine-sam/client';
 import { httpHandler } from '@coterie/http';
 import { remote } from '@coterie/http/client';
-import { type Client, empty, Locks } from '@coterie/sdk';
+import { empty, Locks } from '@coterie/sdk';
 import { connect, SOCKET_NAME } from '@coterie/sdk/client';
 import { defineEngine, EngineAdmin, EngineInspector, table, use } from '@coterie/sdk/define';
-import { ROOT, StreamServer } from '@coterie/test-support';
-import {
-  cluster,
-  locksPlugin,
-  pluginIn,
-  type SimulatedClient,
-  type SimulatedCluster,
-} from '@coterie/testkit';
+import { ROOT, type StreamServer } from '@coterie/test-support';
+import { cluster, locksPlugin, pluginIn, type SimulatedCluster } from '@coterie/testkit';
 import { createAdapter } from '@coterie/web/socket.io';
+import { runDuring, serve } from './simulated-node.js';
 
 const BYTE = Uint8Array.of(1);
 const notes = defineEngine({
@@ -36,27 +31,6 @@ const notes = defineEngine({
   commands: { later: ({ after }) => after(0, 'tidy') },
 });
 const nothing = (): void => undefined;
-const bytesOf = ({ buffer, byteOffset, byteLength }: DataView): Uint8Array =>
-  new Uint8Array(buffer, byteOffset, byteLength);
-
-/** Passes the requests of real clients to the node. The clients of an engine that it lacks get no answers. */
-function serve(c: SimulatedCluster): Promise<StreamServer> {
-  const simulated = new Map<Client, SimulatedClient>();
-  return StreamServer.start({
-    nodeId: 1,
-    connect(client, service) {
-      const program = c.node(1).connect(service);
-      program.onFrame = ({ kind, id, error, body }) =>
-        kind === 'event'
-          ? client.dispatch(id, empty, undefined, bytesOf(body))
-          : client.respond(id, error, empty, undefined, bytesOf(body));
-      simulated.set(client, program);
-      return true;
-    },
-    request: (client, id, body) => simulated.get(client)!.request(id, empty, undefined, bytesOf(body)),
-    disconnect: (client) => simulated.get(client)!.disconnect(),
-  });
-}
 
 async function connectAll(daemon: { runDir: string }) {
   const clients = {
@@ -88,14 +62,7 @@ describe('A client', () => {
   let server: StreamServer;
   let c: Awaited<ReturnType<typeof connectAll>>;
 
-  /** Runs the simulation until the work has ended. */
-  async function drive<T>(work: () => T | Promise<T>): Promise<T> {
-    let hasEnded = false;
-    const result = (async () => work())().finally(() => (hasEnded = true));
-    result.catch(nothing);
-    while (!hasEnded) await node.run(1);
-    return result;
-  }
+  const drive = <T>(work: () => T | Promise<T>): Promise<T> => runDuring(node, work);
 
   before(async () => {
     const checkpoints = await pluginIn(`${ROOT}/packages/engine-checkpoints`);
