@@ -11,6 +11,8 @@
  * and none of them has changed. Otherwise the command runs a second time. An object that both runs meet outlives the
  * command, so it is a template. The second run copies such objects and those that the first run was right to copy, and
  * treats all others as a Map does.
+ *
+ * These rules are frozen, because programs depend on each of them: add no case. See CONTRIBUTING.md.
  */
 import {
   isCurrent,

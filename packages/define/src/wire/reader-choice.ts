@@ -20,6 +20,12 @@ let pause = FIRST_PAUSE;
 let paused = 0;
 let gain = MAX_GAIN;
 
+/** Begins again as a new thread does, or without its first pause. Few tests read enough to outlast that pause. */
+export function restartReaders(isAtOnce: boolean): void {
+  pause = isAtOnce ? 0 : FIRST_PAUSE;
+  gain = MAX_GAIN;
+}
+
 /** Returns the value of a trusted text, or {@link UNREAD}. */
 export function readIfFaster(text: string): unknown {
   const { length } = text;

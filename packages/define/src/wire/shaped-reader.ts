@@ -2,6 +2,8 @@
  * Reads values as `values.ts` writes them: JSON without spaces, plain or in the notation of `flat.ts`. `JSON.parse` looks
  * up each name and each short string in V8's table of strings. Rows repeat a few lists of names, so this reader only
  * compares the text with the names that it expects. It gives up on whatever is rare, and on whatever is not JSON.
+ *
+ * This reader is frozen: add no case to it, and no further parser of stored text. See CONTRIBUTING.md.
  */
 import { readLeaf } from './leaf.js';
 import {
