@@ -1,14 +1,25 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { ROOT, rotate, temporaryFolder, until } from '@coterie/test-support';
 import { type Typed, Walkthrough } from '@coterie/test-support/manual/walkthrough';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
 import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 import { Release } from '../release.js';
 
-describe('The guide "Write an engine for operators"', function () {
-  this.timeout(900_000);
+const INSTALLATIONS: Record<string, () => string> = {
+  'the tarball': () => `npm install '${releaseTarball()}'`,
+  'a clone': () => `mkdir -p node_modules/.bin; ln -s '${ROOT}/bin/coterie.js' node_modules/.bin/coterie`,
+};
+
+for (const source of rotate('the source of Coterie', ['a registry', ...Object.keys(INSTALLATIONS)]))
+  describe(`The guide "Write an engine for operators", with Coterie from ${source}`, function () {
+    this.timeout(900_000);
+    if (source === 'a registry') fromRegistry();
+    else withoutRegistry(INSTALLATIONS[source]!);
+  });
+
+function fromRegistry(): void {
   let release: Release;
   let walkthrough: Walkthrough | undefined;
   let typed: readonly Typed[];
@@ -89,35 +100,28 @@ describe('The guide "Write an engine for operators"', function () {
     await walkthrough.walk();
     assert.match(await inDaemon('! npx coterie reboots request 1'), /2 of the 3 required votes/);
   });
-});
+}
 
-// These projects get Coterie from their folder vendor/, and must never ask a registry for it.
-describe('The guide "Write an engine for operators", without a registry that has Coterie', function () {
-  this.timeout(900_000);
-  const installations: Record<string, () => string> = {
-    'the tarball': () => `npm install '${releaseTarball()}'`,
-    'a clone': () => `mkdir -p node_modules/.bin; ln -s '${ROOT}/bin/coterie.js' node_modules/.bin/coterie`,
-  };
-
-  for (const [source, installation] of Object.entries(installations))
-    it(`works from ${source}`, async () => {
-      const folder = temporaryFolder('coterie-operators-');
-      const empty = join(folder, 'empty');
-      const registry = await new LocalRegistry(folder).start();
-      const walkthrough = new Walkthrough(
-        join(ROOT, 'docs/building/operators.md'),
-        empty,
-        registry.environment,
-      );
-      try {
-        mkdirSync(empty);
-        await registry.type(empty, installation());
-        const typed = await walkthrough.walk();
-        assert.match(typed.map(({ output }) => output).join(''), /^Node 1 may reboot\.$/m);
-      } finally {
-        await walkthrough.end();
-        registry.stop();
-        rmSync(folder, { recursive: true, force: true });
-      }
-    });
-});
+/** These projects get Coterie from their folder vendor/, and must never ask a registry for it. */
+function withoutRegistry(installation: () => string): void {
+  it('works without a registry that has Coterie', async () => {
+    const folder = temporaryFolder('coterie-operators-');
+    const empty = join(folder, 'empty');
+    const registry = await new LocalRegistry(folder).start();
+    const walkthrough = new Walkthrough(
+      join(ROOT, 'docs/building/operators.md'),
+      empty,
+      registry.environment,
+    );
+    try {
+      mkdirSync(empty);
+      await registry.type(empty, installation());
+      const typed = await walkthrough.walk();
+      assert.match(typed.map(({ output }) => output).join(''), /^Node 1 may reboot\.$/m);
+    } finally {
+      await walkthrough.end();
+      registry.stop();
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
+}
