@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import { crc32 } from 'node:zlib';
-import { definePlugin, replicateEntries, ServiceEngine, type Plugin } from '@coterie/sdk';
+import { ClusterMap, definePlugin, replicateEntries, ServiceEngine, type Plugin } from '@coterie/sdk';
 import { defineEngine, table, type EngineDefinition } from '@coterie/sdk/define';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 import { drain, flatten } from '../dist/ring/state/snapshot.js';
@@ -118,6 +118,25 @@ describe('A stored state', function () {
     assert.equal(await c.use(v3).add('a'), 51);
   });
 
+  it('is replayed by the rules of its time, which permit side effects and show the defaults of secrets', async () => {
+    const { c, startWith } = await stoppedWith(stored());
+    const lenient = defineEngine({
+      ...{ name: 'tally', durable: true, state: (): Sums => new Map() },
+      inject: { map: ClusterMap },
+      settings: { token: 7 },
+      secrets: ['token'],
+      commands: {
+        add({ state, map, settings }, key: string) {
+          map.delete('cluster.mode').catch(() => undefined);
+          state.set(key, Reflect.get(settings, 'token') as number);
+        },
+      },
+    });
+    const converted = upgradeOf((state) => ({ sums: state }), lenient);
+    startWith(converted);
+    assert.equal(await c.use(converted).add('due'), 8);
+  });
+
   const changed = defineEngine({ name: 'tally', durable: true, state: (): Sums => new Map(), commands: {} });
   for (const [mistake, code, message] of [
     ['has no upgrade', tallyOf({}), /name that in "upgrade.from"/],
@@ -127,6 +146,11 @@ describe('A stored state', function () {
     ['returns no pairs', upgradeOf((state) => ({ sums: state.keys() })), /must be pairs of a key and a row/],
     ['repeats a key', upgradeOf((state) => ({ sums: [...state, ['a', 0]] })), /two rows .* the key "a"/],
     ['returns an invalid row', upgradeOf(() => ({ sums: [['a', 'five']] })), /stays as it is: .*number/],
+    [
+      'has too little room',
+      tallyOf({ maxBytes: 1, upgrade: { from: v1, migrate: (sums: Sums) => ({ sums }) } }),
+      /maxBytes/,
+    ],
   ] as const)
     it(`stays as it is if the definition ${mistake}`, async () => {
       const { c, startWith } = await stoppedWith(stored());
