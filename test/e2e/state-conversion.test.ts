@@ -43,6 +43,7 @@ describe('An engine that has a state on daemons of the previous release', functi
 
       await d.kill(...d.nodes);
       for (const node of d.nodes) d.start(node, upgraded);
+      for (const node of d.nodes) await d.ready(node);
       await d.client(1).call('add', 'after');
       for (const node of d.nodes)
         assert.deepEqual(await d.client(node).call('notes'), ['before', 'meanwhile', 'after']);
