@@ -334,26 +334,6 @@ describe('The screen of status', () => {
     assert.match(lines.join('\n'), /2 {2}node-2 {2}192\.0\.2\.2 {2}absent {2}1 vote/);
   });
 
-  it('names each engine with a state and its next step, and still says that all is well', () => {
-    const healthy = seen([1, 2, 3], 4);
-    const { unconverted } = snapshot(
-      new Map([
-        ...keys,
-        ['runtime.services.hotel.unconverted', value.string('definition')],
-        ['runtime.services.stock.service_id', value.u16(2000)],
-        ['runtime.services.tally.unconverted', value.string('migrate')],
-      ]),
-      { ring: healthy.ring, members: [1, 2, 3], quorate: true, votes: healthy.votes },
-    );
-    const now = { ...healthy, unconverted: unconverted! };
-    const text = screen(now).join('\n');
-    assert.deepEqual(findings(now), []);
-    assert.match(text, /^All is well\.\n+The engine hotel .*"state".*\n.*"upgrade\.from"/);
-    assert.match(text, /The engine tally .*\n.*: coterie call tally migrate\n/);
-    assert.doesNotMatch(text, /stock/);
-    assert.doesNotMatch(screen(healthy).join('\n'), /"state"/);
-  });
-
   it('fits a terminal of 24 lines for a small cluster', () => {
     const lines = screen(seen([1, 2, 3], 4));
     assert.equal(lines[0], 'All is well.');

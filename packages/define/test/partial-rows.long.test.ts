@@ -27,12 +27,16 @@ type Row = Record<string, unknown>;
 type Type = TableType<unknown, unknown>;
 
 /** A query's view of these stored rows, whose keys are their positions. */
-function queried(rows: Type, stored: readonly string[], isOnTrial = false): ReadonlyEngineTable<Row, number> {
+function queried(
+  rows: Type,
+  stored: readonly string[],
+  isUnproven = false,
+): ReadonlyEngineTable<Row, number> {
   const [schema] = schemasOf({ rows }, assert.ok);
   const store = new PagedStore();
   store.apply(stored.map((row, at) => `${rowPrefix('rows')}${encodeKey(at)}\t${row}`));
   const own = { name: 'rows', shape: schema!.shape, oldestShape: 0, indexes: [] };
-  const tables = [isOnTrial ? { ...own, accepted: [NO_SCHEMA] } : own];
+  const tables = [isUnproven ? { ...own, history: [NO_SCHEMA] } : own];
   const transaction = new Transaction(store, { tables, nextIndexId: 0, dropped: [] }, 0, undefined);
   return new TableView(schema!, () => transaction) as never;
 }

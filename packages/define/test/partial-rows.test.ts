@@ -17,16 +17,16 @@ interface Options {
   readonly shape?: number;
   readonly args?: readonly unknown[];
   readonly caller?: string;
-  readonly isOnTrial?: boolean;
+  readonly isUnproven?: boolean;
 }
 
 /** Returns the function that reads a table's one row, always in the same transaction. */
-function readerOf(row: unknown, { rows = table(), shape = 0, args = [], caller, isOnTrial }: Options = {}) {
+function readerOf(row: unknown, { rows = table(), shape = 0, args = [], caller, isUnproven }: Options = {}) {
   const schema = schemasOf({ rows }, assert.ok)[0]!;
   const store = new PagedStore();
   store.apply([`${rowPrefix('rows')}${encodeKey('a')}\t${encodeRow(row, shape)}`]);
   const own = { name: 'rows', shape: schema.shape, oldestShape: 0, indexes: [] };
-  const tables = [isOnTrial ? { ...own, accepted: [NO_SCHEMA] } : own];
+  const tables = [isUnproven ? { ...own, history: [NO_SCHEMA] } : own];
   const transaction = new Transaction(store, { tables, nextIndexId: 0, dropped: [] }, 0, caller);
   transaction.args = args;
   const view = new TableView(schema, () => transaction) as unknown as ReadonlyEngineTable<Row>;
@@ -125,11 +125,11 @@ describe('A partial row', () => {
         assert.deepEqual(readerOf({ other, [name]: 1, b: 2 })([name, 'b']), { [name]: 1, b: 2 });
   });
 
-  it('is refused while the schema is on trial, if another field does not fit', () => {
+  it('is refused while the schema is unproven, if another field does not fit', () => {
     const rows = tableOf({ properties: { a: {}, b: { type: 'number' } } });
     const row = { a: 1, b: 'x' };
     assert.deepEqual(readerOf(row, { rows })(['a']), { a: 1 });
-    assert.throws(() => readerOf(row, { rows, isOnTrial: true })(['a']), /does not fit/);
+    assert.throws(() => readerOf(row, { rows, isUnproven: true })(['a']), /does not fit/);
   });
 
   it('cannot be picked from a row that is not an object', () => {

@@ -36,7 +36,7 @@ function header(
 
 // Released builds have written these bytes. Never change them: their clients, members and journals must keep working.
 describe('the released messages of defineEngine', () => {
-  const tables = [{ name: 't', shape: 0, indexes: [], since: [], derivations: [], digest: '' }];
+  const tables = [{ name: 't', shape: 0, indexes: [], since: [], derivations: [] }] as never;
   pin(
     'Hello',
     {

@@ -22,7 +22,7 @@ import { installedPlugins } from '../plugins/installed.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
-import { versionNotices, type Notice } from '../status/notices.js';
+import { noticesOf, type Notice } from '../status/notices.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
 import { lacksPlugin, ringStatus } from '../status/ring.js';
 import type { Keys } from '../status/keys.js';
@@ -136,7 +136,7 @@ export default class Doctor extends DaemonCommand {
   }
 
   private conclude(examined: Examined[], now: Snapshot | undefined): Result {
-    const notices = now === undefined ? [] : versionNotices(now);
+    const notices = now === undefined ? [] : noticesOf(now);
     for (const { what, hint } of notices)
       this.log(`notice   ${printable(what)}\n         ${printable(hint)}`);
     const links = now?.links ?? [];

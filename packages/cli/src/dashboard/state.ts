@@ -1,6 +1,6 @@
 import { duration } from '../live/duration.js';
 import { findings } from '../status/findings.js';
-import { versionNotices } from '../status/notices.js';
+import { noticesOf } from '../status/notices.js';
 import { ratesBetween, type EngineRates, type Sample } from '../top/rates.js';
 import type { Point, RingNode, State } from '../../page/update.js';
 
@@ -27,7 +27,7 @@ export function stateOf({ at, before, after, programs, groups, supervised, chang
     ringAge: age(now.changes[0]?.at),
     uptime: age(now.started),
     findings: findings(now),
-    notices: versionNotices(now),
+    notices: noticesOf(now),
     nodes: now.nodes.map(({ nodeId, name, address, member, votes: own, since }, i): RingNode => {
       const { messages, bytes } = rates.nodes[i]!;
       const links = now.links

@@ -1,4 +1,5 @@
 import type { Finding } from '@coterie/cli-kit';
+import { formerTimeoutNotices } from './former-timeouts.js';
 import { namedNodes } from './link-findings.js';
 import { UNKNOWN } from './plugin-versions.js';
 import type { Snapshot } from './snapshot.js';
@@ -6,8 +7,8 @@ import type { Snapshot } from './snapshot.js';
 /** Something that an operator should know. It is no finding, because a rollout waits for "All is well." after each node. */
 export type Notice = Pick<Finding, 'what' | 'hint'>;
 
-export function versionNotices(now: Snapshot): Notice[] {
-  return [...differentVersions(now), ...unknownVersions(now)];
+export function noticesOf(now: Snapshot): Notice[] {
+  return [...differentVersions(now), ...unknownVersions(now), ...formerTimeoutNotices(now)];
 }
 
 function differentVersions({ pluginVersions = {}, versions: releases = {} }: Snapshot): Notice[] {

@@ -1,5 +1,6 @@
 import type { GatherReason, LinkDownReason } from '@coterie/sdk';
 import { clockErrors } from './clock-errors.js';
+import { formerTimeouts } from './former-timeouts.js';
 import { number, positions, text, time, words, type Keys } from './keys.js';
 import { pluginProblems } from './plugin-problems.js';
 import { pluginVersions, UNKNOWN, type PluginVersions } from './plugin-versions.js';
@@ -55,6 +56,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     broken: broken(keys),
     slow: slow(keys),
     ...starvation(keys),
+    ...formerTimeouts(keys),
     stall: stall(keys),
     ...(hungDisks.length > 0 && { hungDisks }),
     ...sickNodes(keys),
@@ -68,7 +70,6 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: engineTexts(keys, 'held').map(({ engine, text: reason }) => ({ engine, reason })),
     bugs: engineTexts(keys, 'diverged', 'failure'),
-    unconverted: engineTexts(keys, 'unconverted').map(({ engine, text: needs }) => ({ engine, needs })),
     pluginProblems: pluginProblems(keys),
     clocks: clockErrors(keys),
     failing: failingPrograms(keys),

@@ -2,7 +2,7 @@ import { paint, printable } from '@coterie/cli-kit';
 import { wrap } from '../width.js';
 import { findings } from './findings.js';
 import { nodeTable } from './node-table.js';
-import { versionNotices } from './notices.js';
+import { noticesOf } from './notices.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Lines of a terminal without the next prompt. */
@@ -10,7 +10,7 @@ const HEIGHT = 23;
 
 /** The output of `coterie status`: first the problems, then the ring, the votes and the plugins. */
 export function screen(now: Snapshot): string[] {
-  const lines = [...problems(now), '', ...notices(now), ...title(now), ...nodeTable(now)];
+  const lines = [...problems(now), '', ...title(now), ...nodeTable(now)];
   if (now.votes) lines.push('', quorum(now.votes), ...tolerance(now));
   const names = now.plugins.map(({ name, version }) => printable(`${name} ${version}`.trim()));
   lines.push('', `${paint.title('Plugins')} ${names.length > 0 ? names.join(', ') : 'not reported'}`);
@@ -19,27 +19,13 @@ export function screen(now: Snapshot): string[] {
 
 export function problems(now: Snapshot, width = Infinity): string[] {
   const found = findings(now);
-  const lines = [...found, ...versionNotices(now)].flatMap((each) => [
+  const lines = [...found, ...noticesOf(now)].flatMap((each) => [
     ...wrap(printable(each.what), width).map(
       'severity' in each && each.severity === 'error' ? paint.bad : paint.warn,
     ),
     ...wrap(`  ${printable(each.hint)}`, width),
   ]);
   return found.length === 0 ? [paint.good('All is well.'), ...lines] : lines;
-}
-
-/** These are no findings, because the rollout that converts an engine waits for "All is well." after each node. */
-function notices({ unconverted = [] }: Snapshot): string[] {
-  return unconverted.flatMap(({ engine, needs }) => {
-    const name = printable(engine);
-    return [
-      paint.warn(`The engine ${name} keeps its data in a "state", which the next release will not run.`),
-      needs === 'migrate'
-        ? `  Once every node has the definition with tables, run: coterie call ${name} migrate`
-        : '  Roll out a definition with "tables" and "upgrade.from", as docs/reference/sdk-state.md describes.',
-      '',
-    ];
-  });
 }
 
 export function title(

@@ -183,6 +183,8 @@ export interface Snapshot {
   readonly starved?: readonly { readonly node: number; readonly percent: number }[];
   /** Milliseconds of the token timeout, while the members have lengthened it. */
   readonly lengthenedToken?: number;
+  /** After the timeouts were shortened, the time until which a failover can take as long as before. */
+  readonly formerTimeoutsUntil?: string;
   /** What the ring waits for; undefined while it makes progress. */
   readonly stall: Stall | undefined;
   /** The nodes that cannot join a new ring because their disks do not answer. */
@@ -220,8 +222,6 @@ export interface Snapshot {
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly bugs?: readonly EngineBug[];
-  /** The engines whose data is still a `state`. Each needs a new `definition`, or a call of `migrate`. */
-  readonly unconverted?: readonly { readonly engine: string; readonly needs: string }[];
   readonly pluginProblems?: readonly PluginProblem[];
   readonly clocks?: readonly ClockError[];
   readonly failing: readonly FailingProgram[];

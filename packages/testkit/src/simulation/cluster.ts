@@ -1,6 +1,7 @@
 // Unlike the global function, this import still works under the fake timers of a test.
 import { setImmediate } from 'node:timers/promises';
 import type { Configuration } from '@coterie/config';
+import { restartReaders } from '@coterie/define/internal';
 import { type NodeId, type Plugin, sameRing } from '@coterie/sdk';
 import { clientOn, type EngineClient, type EngineDescription, type UseOptions } from '@coterie/sdk/define';
 import { getOrCreate } from '../get-or-create.js';
@@ -124,6 +125,8 @@ export class SimulatedCluster {
     this.pluginsOf = (id) => withClassicPlugins(typeof plugins === 'function' ? plugins(id) : plugins);
     for (const id of this.ids) this.settings.set(id, config);
     this.random = new Prng(seed);
+    // A node changes its parser of rows after it has read a megabyte, so half of the seeds begin with each parser.
+    restartReaders(seed % 2 === 1);
     this.trace = new Trace(() => this.schedule.now);
     this.network = new SimulatedNetwork(this.schedule, this.random.fork(), this.ids, (to, bytes, route) =>
       route === undefined ? this.sockets.get(to)?.receive(bytes) : this.bound.deliver(bytes, route),
