@@ -84,7 +84,6 @@ export const plugin = defineEngine({
     forget: () => void Promise.reject(new Error('forgotten')),
     spin() { while (true) {} },
   },
-  onFailure: 'restart',
 });
 `;
 

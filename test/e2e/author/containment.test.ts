@@ -185,14 +185,11 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     await assert.rejects(short.call('typo'), /Cannot read properties of undefined/);
     assert.equal(await short.call('roll'), 1);
     assert.match(await status(1), /A handler of the engine short has a bug: command typo threw TypeError/);
-    // The engine may restart before it has answered.
-    await short.call('forget').catch(() => undefined);
-    await logged(/short is suspended: a promise of [^]*short takes part again/, [1]);
-    // The first client may not have noticed the restart yet, and would send the command on a closed connection.
-    await using next = use(engine, at, { timeout: PATIENCE });
-    await assert.rejects(next.call('spin'), { code: 'COTERIE_E_CALL_TIME_LIMIT' });
+    await short.call('forget');
+    await logged(/a promise or callback that a handler has left behind threw: Error: forgotten/, [1]);
+    await assert.rejects(short.call('spin'), { code: 'COTERIE_E_CALL_TIME_LIMIT' });
     await othersServe();
-    assert.equal(await next.call('count'), 1);
+    assert.equal(await short.call('count'), 1);
   });
 
   it('starts a node again without an engine whose loop cannot be unwound', async () => {
