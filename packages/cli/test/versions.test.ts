@@ -20,8 +20,8 @@ describe('The releases in status', () => {
 
   it('cause a finding as soon as there are two', () => {
     const countWith = (other: string): number =>
-      versionFindings({ node: 1, versions: { 1: '0.1.10', 2: other } } as never).length;
-    assert.deepEqual(['0.1.10', '0.1.11'].map(countWith), [0, 1]);
+      versionFindings({ node: 1, versions: { 1: '0.1.11', 2: other } } as never).length;
+    assert.deepEqual(['0.1.11', '0.1.12'].map(countWith), [0, 1]);
   });
 
   it('cause one warning if the daemon is too old, whatever the other nodes run', () => {

@@ -8,9 +8,8 @@ import { ServedEngine } from '../dist/served-engine.js';
 const SHOP = { name: 'shop', service: 200, commands: ['order'], queries: ['size'], events: [], tables: [] };
 
 /** The engine connects with its first call. `ServedEngine.open` would ask a node for the description. */
-function served(runDir: string, hasTables = true): ServedEngine {
-  const description = { ...SHOP, tables: hasTables ? ['rows'] : undefined };
-  return Reflect.construct(ServedEngine, [description, { runDir }]) as ServedEngine;
+function served(runDir: string): ServedEngine {
+  return Reflect.construct(ServedEngine, [SHOP, { runDir }]) as ServedEngine;
 }
 
 describe('A query over HTTP', () => {
@@ -19,10 +18,10 @@ describe('A query over HTTP', () => {
   /** Returns the calls of the client for queries, which is linearizable unless a call says otherwise. */
   async function callsOf(
     options: CallOptions,
-    { isFull = true, hasTables = true, isCurrent = true },
+    { isFull = true, isCurrent = true },
   ): Promise<unknown[]> {
     const calls: unknown[] = [];
-    const engine = served('/nonexistent', hasTables);
+    const engine = served('/nonexistent');
     for (let turn = isFull ? 0 : 1; turn < USER_WINDOWS.queries; turn++)
       void engine.queries.turns.run(auth.id, () => new Promise(() => undefined));
     mock.method(
@@ -40,28 +39,26 @@ describe('A query over HTTP', () => {
   }
   const usual = (name: string): unknown[] => [name, undefined, undefined];
 
-  it("keeps the client's consistency unless it has to wait for its user's turn at tables", async () => {
+  it("keeps the client's consistency unless it has to wait for its user's turn", async () => {
     for (const options of [{}, { auth: { id: 'bob' } }])
       assert.deepEqual(await callsOf(options, {}), [usual('size')]);
-    for (const circumstances of [{ isFull: false }, { hasTables: false }])
-      assert.deepEqual(await callsOf({ auth }, circumstances), [usual('size')]);
+    assert.deepEqual(await callsOf({ auth }, { isFull: false }), [usual('size')]);
   });
 
   it('needs no barrier of its own after a ping has passed one', async () => {
     assert.deepEqual(await callsOf({ auth }, {}), [usual('ping'), ['size', false, true]]);
   });
 
-  it('shares only a ping that has not been sent yet, and reports a suspect only for tables', async () => {
+  it('shares only a ping that has not been sent yet, and reports a suspect with its user', async () => {
     const calls: unknown[] = [];
-    const [engine, withTables] = [served('/nonexistent', false), served('/nonexistent')];
-    for (const { queries } of [engine, withTables])
-      mock.method(queries, 'call', async (_name: string, _args: unknown, options: object) =>
+    const engine = served('/nonexistent');
+    mock.method(engine.queries, 'call', async (_name: string, _args: unknown, options: object) =>
         calls.push(options),
       );
-    await Promise.all([engine.ping(), engine.ping(), engine.suspect('size', [], auth)]);
+    await Promise.all([engine.ping(), engine.ping()]);
     await engine.ping();
-    await withTables.suspect('size', [], auth);
-    await Promise.all([engine.close(), withTables.close()]);
+    await engine.suspect('size', [], auth);
+    await engine.close();
     assert.deepEqual(calls, [{ timeout: 5000 }, { timeout: 5000 }, { linearizable: false, auth }]);
   });
 

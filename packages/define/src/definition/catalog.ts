@@ -1,7 +1,6 @@
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
-import type { RecordedDefault } from './recorded-defaults.js';
-import type { TableSets } from './table-sets.js';
+import type { Default } from './defaults.js';
 import {
   isStored,
   storedIn,
@@ -85,6 +84,22 @@ export interface MigrationCheck {
   cursor: string;
   growthBytes: number;
   readonly faults: string[];
+}
+
+/** The value of a default that is not stored in all rows yet: see `recorded-defaults.ts`. */
+export interface RecordedDefault extends Default {
+  /** The shape of the rows in which the field has this default. */
+  readonly shape: number;
+}
+
+/** Which tables all members have declared: see `table-sets.ts`. */
+export interface TableSets {
+  /** The stored names of the tables that all members declared last. */
+  readonly names: readonly string[];
+  /** The digests of the last such sets, the oldest first. */
+  readonly history: readonly string[];
+  /** The digests of the sets that an operator has accepted for the current rollout. */
+  readonly acceptedByOperator?: readonly string[];
 }
 
 export interface CatalogTable {

@@ -2,16 +2,11 @@
  * Storing a default in all rows may have to wait for a migration or for an absent voter. Until then the catalog records
  * its value, and later code reads the rows as if that value had been stored.
  */
-import type { CatalogTable } from './catalog.js';
+import type { CatalogTable, RecordedDefault } from './catalog.js';
 import { addDefaults, type Default } from './defaults.js';
 import { titleOfPath } from './field-paths.js';
 import type { TableSchema } from './table-schema.js';
 import type { RowMigration } from './table.js';
-
-export interface RecordedDefault extends Default {
-  /** The shape of the rows in which the field has this default. */
-  readonly shape: number;
-}
 
 /** The last result for each schema, by the catalog's list. The text of the list outlasts changes of the catalog. */
 const cache = new WeakMap<

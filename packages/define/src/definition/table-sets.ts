@@ -8,15 +8,6 @@ import { rowCountOf, type Catalog } from './catalog.js';
 
 const DIGEST_CHARS = 8;
 
-export interface TableSets {
-  /** The stored names of the tables that all members declared last. */
-  readonly names: readonly string[];
-  /** The digests of the last such sets, the oldest first. */
-  readonly history: readonly string[];
-  /** The digests of the sets that an operator has accepted for the current rollout. */
-  readonly acceptedByOperator?: readonly string[];
-}
-
 export interface TableRename {
   /** The removed tables that have rows, and the added tables that have none. */
   readonly from: readonly string[];
