@@ -4,9 +4,11 @@ import {
   type CurrentRecords,
   type Database,
   type Logger,
+  type Stability,
   type Storage,
 } from '@coterie/sdk';
 import { StreamServer } from '@coterie/test-support';
+import type { Archive } from '../dist/archive/archive.js';
 import { StoreEngine } from '../dist/engine.js';
 import { LevelStores } from '../dist/stores.js';
 
@@ -27,7 +29,7 @@ export function storeEngineOf({ folder, keys = {}, rows }: Source = {}): StoreEn
     get: (key) => (key in keys ? value.string(keys[key]!) : undefined),
     keys: (prefix = '') => Object.keys(keys).filter((key) => key.startsWith(prefix)),
   };
-  return new StoreEngine(stores, database as Database, { nodeId: 1 } as Cluster);
+  return new StoreEngine(stores, database as Database, { nodeId: 1 } as Cluster, {} as Stability, {} as Archive);
 }
 
 /** Serves that engine to real clients. */

@@ -57,9 +57,10 @@ export interface DurableStore {
 
 /**
  * Returns the engine's current records for a backup, including changes that the store has yet to commit. Returns
- * undefined if this node cannot be sure that it holds the latest state.
+ * undefined if this node cannot be sure that it holds the latest state. Unless there are no records, `history`
+ * identifies the history to which they belong.
  */
-export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
+export type CurrentRecords = () => (Iterable<StoreRecord> & { readonly history?: string }) | undefined;
 
 /**
  * Opens the stores that hold durable state. A plugin such as `@coterie/store-leveldb` provides this service with

@@ -3,7 +3,7 @@ import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Cluster } from '../ports/cluster.js';
 import type { Custody } from '../ports/custody.js';
 import type { Durability, Keeper } from '../ports/durability.js';
-import type { DurableStore, StoreRecord } from '../ports/durable-stores.js';
+import type { CurrentRecords, DurableStore, StoreRecord } from '../ports/durable-stores.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { DiskReports } from './disk-reports.js';
@@ -11,7 +11,7 @@ import { DurableAcks } from './durable-acks.js';
 import { DurableDiff, type Keyed } from './durable-diff.js';
 import { ENTRY, FORMAT, backupRecords, entryOf, headOf, type Head } from './durable-format.js';
 import type { EpochTracker } from './epoch-tracker.js';
-import { BEFORE_EPOCHS } from './epoch.js';
+import { BEFORE_EPOCHS, historyName } from './epoch.js';
 import { assertCommittable, assertNotEarlier } from './invariants.js';
 import { isAfter, type LogPoint } from './log-summary.js';
 import { most } from './majority.js';
@@ -222,13 +222,13 @@ export class DurableState<T> implements Keeper, Disk {
     this.reports.receivedDirectly(ring, from, position);
   }
 
-  readonly current = (): Iterable<StoreRecord> | undefined => {
+  readonly current: CurrentRecords = () => {
     if (!this.isWritable || !this.cluster.quorate) return undefined;
     const entries = this.data.compacted?.() ?? [...this.data.keyed()];
     const head = this.head();
-    return Array.isArray(entries) && entries.length === 0
-      ? []
-      : backupRecords(head, this.releasing(entries), this.data.codec(head.wire));
+    if (Array.isArray(entries) && entries.length === 0) return [];
+    const records = backupRecords(head, this.releasing(entries), this.data.codec(head.wire));
+    return Object.assign(records, { history: historyName(head.id) });
   };
 
   flush(then: () => void): void {

@@ -40,6 +40,8 @@ export interface StateSynchroniser extends Synchroniser {
    * could be acknowledged.
    */
   readonly disks?: DiskHealth;
+  /** Identifies all states that descend from the same empty state. Only `replicateEntries` provides it. */
+  readonly history?: string | undefined;
   /**
    * Marks the message that is being delivered as housekeeping. Call it in a delivery handler if no program relies on
    * the change that the message makes, as with the end of a session. If the two sides of a partition differ only by
@@ -50,7 +52,7 @@ export interface StateSynchroniser extends Synchroniser {
 
 /** Wraps a synchroniser so that `durable` persists its state. */
 export function durably<T>(
-  inner: Required<Omit<StateSynchroniser, 'disks'>>,
+  inner: Required<Omit<StateSynchroniser, 'disks' | 'history'>> & Pick<StateSynchroniser, 'history'>,
   durable: DurableState<T>,
 ): StateSynchroniser {
   let ring = { representative: 0, sequence: 0 };
@@ -66,6 +68,9 @@ export function durably<T>(
   return {
     get disks() {
       return durable.health;
+    },
+    get history() {
+      return inner.history;
     },
     deliveries: [...followed, ...durable.reports.deliveries],
     connect: (cluster) => {

@@ -17,6 +17,11 @@ export type EpochId = Infer<typeof EpochId>;
 /** The history of every state that was founded without epochs. It is older than all others. */
 export const BEFORE_EPOCHS: EpochId = { founded: 1, nonce: 0, generation: 0, epoch: 0 };
 
+/** Returns the identity of an epoch's history as text. Archives use it as the name of a folder. */
+export function historyName({ founded, nonce }: EpochId = BEFORE_EPOCHS): string {
+  return `${founded}-${nonce}`;
+}
+
 export function sameHistory(a: EpochId | undefined, b: EpochId | undefined): boolean {
   return a !== undefined && a.founded === b?.founded && a.nonce === b.nonce;
 }

@@ -19,6 +19,7 @@ import {
 } from './entry-messages.js';
 import { EntryReceiver, stepsOf } from './entry-receiver.js';
 import { EntrySender } from './entry-sender.js';
+import { historyName } from './epoch.js';
 import { EpochTracker } from './epoch-tracker.js';
 import { sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
@@ -191,6 +192,10 @@ class EntryTransfer<T> implements Synchroniser {
       options.compare,
     );
     this.deliveries.push(this.epochs.delivery, ...this.comparison.deliveries);
+  }
+
+  get history(): string {
+    return historyName(this.epochs.node.version?.id);
   }
 
   /** @throws TypeError for a state without keys */

@@ -3,8 +3,8 @@ import { CallContexts, RequestId } from '../wire/index.js';
 import type { Link } from './host.js';
 
 /**
- * Sends the contexts of calls to a node that has call hooks. Before the first context it asks the node whether it
- * has any. A client without contexts never asks.
+ * Sends the contexts of calls to a node that has call hooks, or whose ring has commit hooks. Before the first context
+ * it asks the node whether there are any. A client without contexts never asks.
  */
 export class ContextLink implements Link {
   private hasHooks: boolean | undefined;

@@ -101,3 +101,17 @@ export async function commitsOf(chunk: Chunk): Promise<LoggedCommit[] | undefine
   }
   return commits;
 }
+
+/**
+ * Returns the chunks of which these bytes consist, or undefined if one of them is incomplete or damaged.
+ * @param offset the place of the bytes in the file
+ */
+export function splitChunks(bytes: Buffer, file: string, offset: number): Chunk[] | undefined {
+  const chunks: Chunk[] = [];
+  for (let at = 0; at < bytes.length;) {
+    const chunk = chunkAt(bytes.subarray(at), file, offset + at);
+    if (chunk === undefined || bodyOf(bytes.subarray(at, (at += chunk.bytes))) === undefined) return undefined;
+    chunks.push(chunk);
+  }
+  return chunks;
+}

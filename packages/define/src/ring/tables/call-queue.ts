@@ -4,7 +4,7 @@ import { QUEUED_CALLS } from '../limits/refusals.js';
 import { refuse } from '../replies.js';
 import { encodePart } from '../../storage/keys.js';
 import { Prefix, firstWith } from '../../storage/keyspace.js';
-import { callsIn, type CallBatch } from '../../wire/index.js';
+import { callsIn, decodeContext, type CallBatch } from '../../wire/index.js';
 import type { Batch } from './batch.js';
 
 /** The limit for the calls that wait on a node. Each call counts as its text plus an overhead. */
@@ -18,6 +18,8 @@ export interface Queued {
   readonly oldestPending: number;
   /** When the calls arrived, by the monotonic clock. */
   readonly arrived: number;
+  /** By the number of the call, the name of the operator for whom the client has made it. */
+  readonly operators: ReadonlyMap<number, string> | undefined;
   first: number;
   readonly lines: string[];
   /** How many of the calls are in the record that is in flight. */
@@ -57,7 +59,7 @@ export class CallQueue {
     return this.queue.size === 0;
   }
 
-  add(client: Client, session: Session, batch: CallBatch, arrived: number): void {
+  add(client: Client, session: Session, batch: CallBatch, arrived: number, contexts?: readonly string[]): void {
     const { firstCall: first, oldestPending } = batch;
     const lines = callsIn(batch.lines);
     if (this.chars > MAX_QUEUED_CHARS) {
@@ -65,7 +67,8 @@ export class CallQueue {
       return refuse(client, first, lines.length, 'too many calls wait on the node');
     }
     this.chars += charsOf(lines);
-    this.queue.add({ client, session, first, oldestPending, arrived, lines, sent: 0 });
+    const operators = contexts && operatorsOf(first, contexts.slice(0, lines.length));
+    this.queue.add({ client, session, first, oldestPending, arrived, operators, lines, sent: 0 });
   }
 
   drop(client: Client): void {
@@ -156,6 +159,16 @@ export class CallQueue {
     this.chars -= charsOf(queued.lines.splice(from, count));
     if (queued.lines.length === 0) this.queue.delete(queued);
   }
+}
+
+function operatorsOf(first: number, contexts: readonly string[]): Map<number, string> {
+  const operators = new Map<number, string>();
+  contexts.forEach((context, at) => {
+    // Most contexts have only a trace, which follows a tab.
+    const operator = context[0] === '\t' ? undefined : decodeContext(context).operator;
+    if (operator !== undefined) operators.set(first + at, operator);
+  });
+  return operators;
 }
 
 function charsOf(lines: readonly string[]): number {
