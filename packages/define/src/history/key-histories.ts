@@ -1,0 +1,114 @@
+/* The first stage of an undo: what has happened to each row and timer since a chosen call first changed it. */
+import { isDeepStrictEqual } from 'node:util';
+import { shapeOf, storedRow } from '../handlers/rows.js';
+import { Prefix } from '../storage/keyspace.js';
+import { detached } from '../storage/page.js';
+import { timerOf } from '../storage/timer-queue.js';
+import { REWRITING } from '../wire/call-notes.js';
+import type { UndoneTimer } from '../wire/repair.js';
+import type { Call, Change } from './changes.js';
+
+/** One change of a row or a timer. The value of a row is its stored text, and that of a timer is JSON. */
+export interface Edit {
+  /** Undefined for changes that are missing from the archive. */
+  readonly call: Call | undefined;
+  readonly isChosen: boolean;
+  was: string | undefined;
+  is: string | undefined;
+  /** In an undo, the ids of calls that its transaction has taken back. */
+  readonly undoes?: ReadonlySet<string> | undefined;
+}
+
+export interface Histories {
+  readonly chosen: readonly Call[];
+  /** The edits by the row's key in the store, or by {@link Prefix.timer} and the timer's number. */
+  readonly edits: ReadonlyMap<string, readonly Edit[]>;
+  /** How far the engine's time was shifted. The due times in the edits are those from before these shifts. */
+  readonly shiftMs: number;
+}
+
+export const isRow = (id: string): boolean => id[0] === Prefix.row;
+
+/** @param except the stored names of tables to leave out */
+export async function historiesOf(
+  changes: AsyncIterable<readonly Change[]>,
+  isChosen: (call: Call) => boolean,
+  except: readonly string[],
+): Promise<Histories> {
+  const chosen = new Map<string, Call>();
+  const edits = new Map<string, Edit[]>();
+  let shiftMs = 0;
+  for await (const batch of changes)
+    for (const change of batch) {
+      shiftMs += change.shiftMs ?? 0;
+      const isRewrite = change.call.command === REWRITING;
+      const isOne = !isRewrite && (chosen.has(change.call.id) || isChosen(change.call));
+      if (isOne && !chosen.has(change.call.id)) chosen.set(change.call.id, change.call);
+      const call = chosen.get(change.call.id) ?? change.call;
+      const undoes = change.undoes && new Set(change.undoes);
+      const add = (id: string, was: string | undefined, is: string | undefined): void => {
+        if (isOne && !edits.has(id)) edits.set(detached(id), []);
+        // A slice would keep its whole chunk of the log in memory.
+        edits.get(id)?.push({ call, isChosen: isOne, was: was && detached(was), is: is && detached(is), undoes });
+      };
+      for (const { id, table, was, is } of change.writes)
+        if (table !== undefined && !except.includes(table)) add(id, was, is);
+      for (const [id, { was, is }] of timerChanges(change, shiftMs))
+        // A retry, a lease or a shift only moves a timer.
+        if ((was === undefined) !== (is === undefined)) add(Prefix.timer + id, was, is);
+    }
+  return { chosen: [...chosen.values()], edits, shiftMs };
+}
+
+/** The key of a timer contains its due time, and a job has its id under a second key. This joins them by number. */
+function timerChanges({ writes }: Change, shiftMs: number): Map<number, { was?: string; is?: string }> {
+  const timers = new Map<number, { was?: string; is?: string }>();
+  const jobs = new Map(writes.filter(({ id }) => id[0] === Prefix.action).map((job) => [job.id, job]));
+  for (const write of writes)
+    for (const side of ['was', 'is'] as const) {
+      const text = write[side];
+      if (write.id[0] !== Prefix.timer || text === undefined) continue;
+      const { id, due, command, line } = timerOf([write.id, text]);
+      const timer: UndoneTimer = { due: due - shiftMs, command, line, job: jobs.get(Prefix.action + id)?.[side] };
+      timers.set(id, { ...timers.get(id), [side]: JSON.stringify(timer) });
+    }
+  return timers;
+}
+
+/** Whether two values of a key are the same. A timer only exists or not. */
+export function isSame(id: string, a: string | undefined, b: string | undefined): boolean {
+  if (a === b || a === undefined || b === undefined) return a === b;
+  return !isRow(id) || (shapeOf(a) === shapeOf(b) && isDeepStrictEqual(storedRow(a), storedRow(b)));
+}
+
+interface Link {
+  readonly edit: Edit;
+  /** The last edit that was in force before this one. */
+  readonly below: Link | undefined;
+}
+
+/**
+ * Returns the edits that are still in force, the oldest first. An undo removes the edits that it has taken back, and
+ * the undo of an undo brings them back.
+ * @param edits with the rows as handlers see them today, so that a migration or a stored default changes nothing
+ */
+export function editsInForce(id: string, edits: readonly Edit[]): Edit[] {
+  const links: Link[] = [];
+  let top: Link | undefined;
+  edits.forEach((edit, at) => {
+    const { was, is, undoes } = edit;
+    const previous = at === 0 ? was : edits[at - 1]!.is;
+    if (!isSame(id, previous, was))
+      top = { edit: { call: undefined, isChosen: false, was: previous, is: was }, below: top };
+    if (edit.call?.command === REWRITING && isSame(id, was, is)) return;
+    const undone =
+      undoes === undefined || edit.isChosen
+        ? undefined
+        : links.find((each) => undoes.has(each.edit.call!.id) && isSame(id, each.edit.was, is));
+    links.push({ edit, below: top });
+    top = undone === undefined ? links.at(-1) : undone.below;
+  });
+  const inForce: Edit[] = [];
+  for (let link = top; link !== undefined; link = link.below) inForce.push(link.edit);
+  return inForce.reverse();
+}

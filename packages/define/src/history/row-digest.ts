@@ -1,0 +1,6 @@
+import { createHash } from 'node:crypto';
+
+/** Stands for the expected row in an undo, because a call has no room for two of the largest rows. */
+export function rowDigest(text: string | undefined): string | null {
+  return text === undefined ? null : createHash('sha256').update(text).digest('base64').slice(0, 22);
+}
