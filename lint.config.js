@@ -61,9 +61,10 @@ const defineLayers = {
   storage: ['wire'],
   definition: sharedByAll,
   handlers: sharedByAll,
-  client: [...sharedByAll, 'handlers', 'workers'],
+  history: [...sharedByAll, 'handlers'],
+  client: [...sharedByAll, 'handlers', 'history', 'workers'],
   workers: [...sharedByAll, 'handlers', 'client'],
-  ring: [...sharedByAll, 'handlers', 'client', 'workers'],
+  ring: [...sharedByAll, 'handlers', 'history', 'client', 'workers'],
 };
 /** These gather the exports of several layers. */
 const contractEntryPoints = 'packages/contract/src/{index,host,internal}.ts';

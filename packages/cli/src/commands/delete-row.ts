@@ -1,4 +1,5 @@
 import { Args, DaemonCommand } from '@coterie/cli-kit';
+import { beginUndoable } from '../archive/undo-hint.js';
 import { BULK_FLAGS, BULK_HELP, repairMatching } from '../data/bulk-repair.js';
 import { toRowJson } from '../data/row-json.js';
 import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
@@ -23,7 +24,10 @@ export default class DeleteRow extends DaemonCommand {
     const word = args.key;
     if (word === undefined) {
       const repair = { table, change: 'delete', flags, log: (line: string) => this.log(line) } as const;
-      return administering(engine, this.runDir(flags), (admin) => repairMatching(admin, repair));
+      const runDir = this.runDir(flags);
+      return administering(engine, runDir, async (admin) =>
+        repairMatching(admin, { ...repair, undoHint: await beginUndoable(admin, engine, runDir, flags) }),
+      );
     }
     const key = await valueOfWord(word);
     await administering(engine, this.runDir(flags), async (admin) => {

@@ -1,5 +1,6 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
+import { beginUndoable } from '../archive/undo-hint.js';
 import { BULK_FLAGS, BULK_HELP, repairMatching } from '../data/bulk-repair.js';
 import { ANY_KEY_FLAG, KindCheck, warning } from '../data/kind-check.js';
 import { mergeAdvice } from '../data/row-advice.js';
@@ -52,6 +53,7 @@ export default class SetRow extends DaemonCommand {
           change: row as object,
           flags,
           log: (line) => this.log(line),
+          undoHint: await beginUndoable(admin, engine, runDir, flags),
         }).catch(withForms);
       }
       const key = await valueOfWord(word);

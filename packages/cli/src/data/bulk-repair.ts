@@ -40,11 +40,13 @@ export interface BulkRepair {
     readonly yes?: boolean;
   };
   readonly log: (line: string) => void;
+  /** The line that says how to undo the repair. Undefined if the engine is not archived. */
+  readonly undoHint?: string | undefined;
 }
 
 /** Deletes or changes the rows that match. */
 export async function repairMatching(admin: EngineAdmin, repair: BulkRepair): Promise<void> {
-  const { table, change, log } = repair;
+  const { table, change, log, undoHint } = repair;
   const agreed = await agreedRows(admin, repair).catch((error: unknown) => {
     throw continued(
       error,
@@ -60,6 +62,7 @@ export async function repairMatching(admin: EngineAdmin, repair: BulkRepair): Pr
       changed += await admin.amend(table, batch, filter.conditions, change);
       progress.show(changed, changed / keys.length);
     }).catch((error: unknown) => {
+      if (undoHint !== undefined && (changed > 0 || isUnanswered(error))) log(undoHint);
       throw continued(error, rerunAdvice(error, changed, change === 'delete' ? 'deleted' : 'changed'));
     });
   }
@@ -69,6 +72,7 @@ export async function repairMatching(admin: EngineAdmin, repair: BulkRepair): Pr
       ? ['Deleted', 'no longer matched']
       : ['Changed', 'had these values already or no longer matched'];
   log(`${done} ${rowsText(changed)}.${skipped > 0 ? ` Skipped ${skipped} that ${reason}.` : ''}`);
+  if (undoHint !== undefined && changed > 0) log(undoHint);
 }
 
 function continued(error: unknown, rest: string): unknown {
@@ -80,7 +84,7 @@ function continued(error: unknown, rest: string): unknown {
 /** Finds, shows and checks the rows, and changes nothing. Returns undefined if the repair is not to go on. */
 async function agreedRows(
   admin: EngineAdmin,
-  { table, change, flags, log }: BulkRepair,
+  { table, change, flags, log, undoHint }: BulkRepair,
 ): Promise<{ keys: unknown[]; filter: Filter; batchRows: number } | undefined> {
   const filter = await filterOf(admin, table, wordConditions(flags.where!));
   const { keys, shown } = await matchingRows(admin, table, filter);
@@ -106,7 +110,7 @@ async function agreedRows(
       throw usage(
         `nothing was changed, because there is no terminal to ask on. Add --yes to ${verb} ${rowsText(count)}`,
       );
-    log(`This will ${verb} ${rowsText(count)}, for good.`);
+    log(`This will ${verb} ${rowsText(count)}${undoHint === undefined ? ', for good' : ''}.`);
     if (!(await confirmed())) return void log('Nothing was changed.');
   }
   return { keys, filter, batchRows };

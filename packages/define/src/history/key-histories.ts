@@ -6,7 +6,7 @@ import { detached } from '../storage/page.js';
 import { timerOf } from '../storage/timer-queue.js';
 import { REWRITING } from '../wire/call-notes.js';
 import type { UndoneTimer } from '../wire/repair.js';
-import type { Call, Change } from './changes.js';
+import { callOf, type Call, type Change } from './changes.js';
 
 /** One change of a row or a timer. The value of a row is its stored text, and that of a timer is JSON. */
 export interface Edit {
@@ -41,15 +41,14 @@ export async function historiesOf(
   for await (const batch of changes)
     for (const change of batch) {
       shiftMs += change.shiftMs ?? 0;
-      const isRewrite = change.call.command === REWRITING;
-      const isOne = !isRewrite && (chosen.has(change.call.id) || isChosen(change.call));
-      if (isOne && !chosen.has(change.call.id)) chosen.set(change.call.id, change.call);
-      const call = chosen.get(change.call.id) ?? change.call;
+      const isOne = chosen.has(change.id) || (change.command !== REWRITING && isChosen(change));
+      let call = chosen.get(change.id);
+      if (isOne && call === undefined) chosen.set(detached(change.id), (call = callOf(change)));
       const undoes = change.undoes && new Set(change.undoes);
       const add = (id: string, was: string | undefined, is: string | undefined): void => {
         if (isOne && !edits.has(id)) edits.set(detached(id), []);
         // A slice would keep its whole chunk of the log in memory.
-        edits.get(id)?.push({ call, isChosen: isOne, was: was && detached(was), is: is && detached(is), undoes });
+        edits.get(id)?.push({ call: (call ??= callOf(change)), isChosen: isOne, was: was && detached(was), is: is && detached(is), undoes });
       };
       for (const { id, table, was, is } of change.writes)
         if (table !== undefined && !except.includes(table)) add(id, was, is);

@@ -1,0 +1,162 @@
+import { printable } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
+import type { EngineAdmin } from '@coterie/sdk/define';
+import type { ArchiveReader, Gap } from '@coterie/store-leveldb/internal';
+import { confirmed } from '../confirmed.js';
+import { Progress, rerunAdvice, rowsText } from '../data/progress.js';
+import { usage } from '../engines/defined-engine.js';
+import { UndoRun, type UndoPlan, type Unit } from './apply-undo.js';
+import { Selection, TableNames, callText, changesSince, gapText, type Call } from './calls.js';
+import type { CallFlags } from './flags.js';
+import { rowName, rowText } from './list-changes.js';
+import { undoCommand } from './undo-hint.js';
+
+const SHOWN = 5;
+const TIMER_STATES = {
+  ended: 'has run or was cancelled since',
+  scheduled: 'stays scheduled, because its call is only partly undone',
+  removed: 'is not scheduled again',
+} as const;
+
+export interface UndoRequest {
+  readonly engine: string;
+  readonly id?: string | undefined;
+  readonly flags: CallFlags & {
+    readonly partial?: boolean | undefined;
+    readonly except?: readonly string[] | undefined;
+    readonly 'dry-run'?: boolean | undefined;
+    readonly yes?: boolean | undefined;
+    readonly 'run-dir'?: string | undefined;
+  };
+  readonly openReader: () => Promise<Pick<ArchiveReader, 'textsSince'>>;
+  readonly log: (line: string) => void;
+}
+
+/** Shows the plan, asks, and applies it. Returns false if any effect of the chosen calls stays, or may be unknown. */
+export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promise<boolean> {
+  const { engine, flags } = request;
+  const log = (line: string): void => request.log(printable(line));
+  const { plan, gaps, names } = await planned(admin, { ...request, log });
+  for (const line of planLines(plan, names, flags.partial === true)) log(line);
+  const isComplete = plan.conflicts.length + gaps.length === 0;
+  const amount = amountOf(plan.units);
+  if (plan.units.length === 0) {
+    log('There is nothing to put back.');
+    return isComplete;
+  }
+  if (flags['dry-run'] === true) {
+    log(`Would put back ${amount}.`);
+    return isComplete;
+  }
+  if (flags.yes !== true) {
+    // A pipe into a pager must not count as consent.
+    if (!process.stdin.isTTY || !process.stdout.isTTY)
+      throw usage(`nothing was changed, because there is no terminal to ask on. Add --yes to put back ${amount}`);
+    log(`This will put back ${amount}.`);
+    if (!(await confirmed())) {
+      log('Nothing was changed.');
+      return false;
+    }
+  }
+  const id = admin.beginCall();
+  const [done, refused] = await applied(admin, id, plan.units);
+  for (const [unit, reason] of refused) log(`Refused, so ${amountOf([unit])} did not go back: ${reason}`);
+  log(`Put back ${amountOf(done)}.`);
+  if (done.length > 0) log(undoCommand(engine, id, flags['run-dir']));
+  return isComplete && refused.size === 0;
+}
+
+async function planned(
+  admin: EngineAdmin,
+  { engine, id, flags, openReader, log }: UndoRequest,
+): Promise<{ plan: UndoPlan; gaps: Gap[]; names: TableNames }> {
+  const selection = new Selection(flags);
+  if (id === undefined && flags.since === undefined) throw usage('give the id of a call, or --since');
+  const { tables } = await admin.schema();
+  const names = new TableNames(tables);
+  const except = (flags.except ?? []).map((table) => {
+    const stored = names.stored(table);
+    if (stored === undefined) throw usage(names.lacking(table));
+    return stored;
+  });
+  // A read waits until a `clear` has deleted its rows, and only then does the archive have all of them.
+  for (const { name } of tables) await admin.get(name, 0);
+  let hasChosen = false;
+  const isChosen = (call: Call): boolean => {
+    // A period alone selects neither Coterie's own work nor an earlier undo.
+    const isNamed = id === undefined ? call.command === flags.command || !isOwnWork(call) : call.id === id;
+    const isOne = isNamed && selection.includes(call);
+    hasChosen ||= isOne;
+    return isOne;
+  };
+  const gaps: Gap[] = [];
+  const onGap = (gap: Gap): void => {
+    // One call cannot have been in a gap before its first write.
+    if (id === undefined || hasChosen || gap.to >= startOfRepair(id)) gaps.push(gap);
+  };
+  // The first writes of a long call may be older than --since, and a call is undone as a whole.
+  const since = id === undefined ? selection.since : 0;
+  const changes = changesSince(await openReader(), engine, since, onGap);
+  const plan = await admin.planUndo(changes, isChosen, { partial: flags.partial, except });
+  if (id === undefined) log(`Looking at the calls ${selection.period}.`);
+  for (const gap of gaps) log(gapText(gap));
+  if (plan.calls.length > 0) return { plan, gaps, names };
+  throw usage(`the archive has no ${id === undefined ? 'such call' : `call ${id}`} that has changed anything`);
+}
+
+function isOwnWork({ command }: Call): boolean {
+  return command.startsWith('$') && command !== '$repair';
+}
+
+/** The id of an import, a bulk repair or an undo contains the time at which it began. */
+function startOfRepair(id: string): number {
+  const [, time] = /^r([0-9a-z]+)\./.exec(id) ?? [];
+  return time === undefined ? Infinity : parseInt(time, 36);
+}
+
+function* planLines(plan: UndoPlan, names: TableNames, isPartial: boolean): Generator<string, void> {
+  const { calls, conflicts, units, stayingTimers } = plan;
+  yield `Found ${counted(calls.length, 'call')}:`;
+  yield* someOf(calls, callText);
+  const rows = units.flat().filter(({ table }) => table !== undefined);
+  if (rows.length > 0) yield 'These rows go back:';
+  yield* someOf(rows, (row) => rowText(row, names));
+  const staying = new Set(conflicts.map(({ call }) => call)).size;
+  if (staying > 0 && isPartial) yield 'These rows or fields stay, because later calls have changed them:';
+  else if (staying > 0) yield `Leaving ${counted(staying, 'call')} alone, because later calls have changed the same rows:`;
+  for (const { call, row, fields, by } of conflicts) {
+    yield `  ${callText(call)}`;
+    const later = by === undefined ? 'a call that the archive lacks' : callText(by);
+    yield `    ${rowName(row, names)}${fields ? ` (${fields.join(', ')})` : ''} was changed since by ${later}`;
+  }
+  if (staying > 0 && !isPartial) yield '--partial puts back the other rows and fields, and --except leaves out a table.';
+  if (stayingTimers.length > 0) yield `Cannot take back ${counted(stayingTimers.length, 'timer')}:`;
+  for (const { timer, command, state } of stayingTimers) yield `  ${timer} (${command}) ${TIMER_STATES[state]}`;
+}
+
+function* someOf<T>(items: readonly T[], textOf: (item: T) => string): Generator<string, void> {
+  for (const item of items.slice(0, SHOWN)) yield `  ${textOf(item)}`;
+  if (items.length > SHOWN) yield `  and ${items.length - SHOWN} more`;
+}
+
+async function applied(admin: EngineAdmin, id: string, units: readonly Unit[]): Promise<[Unit[], Map<Unit, string>]> {
+  using progress = new Progress();
+  const total = units.flat().length;
+  const run = new UndoRun(admin, id, (written) => progress.show(written, written / total));
+  try {
+    return [run.done, await run.apply(units)];
+  } catch (error) {
+    if (!(error instanceof CoterieError)) throw error;
+    throw new CoterieError(error.code, error.message + rerunAdvice(error, run.written, 'changed'));
+  }
+}
+
+function amountOf(units: readonly Unit[]): string {
+  const all = units.flat();
+  const timers = all.filter(({ table }) => table === undefined).length;
+  return `${rowsText(all.length - timers)}${timers > 0 ? ` and ${counted(timers, 'timer')}` : ''}`;
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
