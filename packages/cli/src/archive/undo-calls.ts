@@ -72,6 +72,8 @@ async function planned(
 ): Promise<{ plan: UndoPlan; gaps: Gap[]; names: TableNames }> {
   const selection = new Selection(flags);
   if (id === undefined && flags.since === undefined) throw usage('give the id of a call, or --since');
+  if (id !== undefined && (flags.since ?? flags.until ?? flags.command ?? flags.user) !== undefined)
+    throw usage('an id names one call, and takes no --since, --until, --command or --user');
   const { tables } = await admin.schema();
   const names = new TableNames(tables);
   const except = (flags.except ?? []).map((table) => {
@@ -81,23 +83,28 @@ async function planned(
   });
   // A read waits until a `clear` has deleted its rows, and only then does the archive have all of them.
   for (const { name } of tables) await admin.get(name, 0);
-  let hasChosen = false;
-  const isChosen = (call: Call): boolean => {
-    // A period alone selects neither Coterie's own work nor an earlier undo.
-    const isNamed = id === undefined ? call.command === flags.command || !isOwnWork(call) : call.id === id;
-    const isOne = isNamed && selection.includes(call);
-    hasChosen ||= isOne;
-    return isOne;
+  const reader = await openReader();
+  const planFrom = async (since: number, ids: ReadonlySet<string>): Promise<[UndoPlan, Gap[]]> => {
+    let hasChosen = false;
+    const isChosen = (call: Call): boolean => {
+      // A period alone selects neither Coterie's own work nor an earlier undo.
+      const isNamed = call.command === flags.command || !isOwnWork(call);
+      const isOne = ids.has(call.id) || (id === undefined && isNamed && selection.includes(call));
+      hasChosen ||= isOne;
+      return isOne;
+    };
+    const gaps: Gap[] = [];
+    const onGap = (gap: Gap): void => {
+      // A call of one transaction cannot have begun in an earlier gap.
+      if (id === undefined || hasChosen || gap.to >= startOfRepair(id)) gaps.push(gap);
+    };
+    const changes = changesSince(reader, engine, since, onGap);
+    return [await admin.planUndo(changes, isChosen, { partial: flags.partial, except }), gaps];
   };
-  const gaps: Gap[] = [];
-  const onGap = (gap: Gap): void => {
-    // One call cannot have been in a gap before its first write.
-    if (id === undefined || hasChosen || gap.to >= startOfRepair(id)) gaps.push(gap);
-  };
-  // The first writes of a long call may be older than --since, and a call is undone as a whole.
-  const since = id === undefined ? selection.since : 0;
-  const changes = changesSince(await openReader(), engine, since, onGap);
-  const plan = await admin.planUndo(changes, isChosen, { partial: flags.partial, except });
+  let [plan, gaps] = await planFrom(selection.since, new Set(id === undefined ? [] : [id]));
+  // An import or a bulk repair is undone as a whole, even if it began before the period.
+  const earlier = plan.calls.map((call) => call.id).filter((each) => startOfRepair(each) < selection.since);
+  if (earlier.length > 0) [plan, gaps] = await planFrom(Math.min(...earlier.map(startOfRepair)), new Set(earlier));
   if (id === undefined) log(`Looking at the calls ${selection.period}.`);
   for (const gap of gaps) log(gapText(gap));
   if (plan.calls.length > 0) return { plan, gaps, names };

@@ -1,0 +1,201 @@
+import assert from 'node:assert/strict';
+import { createReadStream, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { LoggedCommit } from '../dist/archive/chunks.js';
+import { NO_POSITION, countOf } from '../dist/archive/positions.js';
+import { readBackup } from '../dist/backup-file.js';
+import { writeArchivedBackup } from '../dist/reading/archived-backup.js';
+import { LATEST, momentText } from '../dist/reading/moments.js';
+import { ArchiveReader } from '../dist/reading/reader.js';
+import type { ArchivedEngine } from '../dist/wire.js';
+import { temporaryFolders } from './folder.js';
+import { WrittenFolder } from './written-archive.js';
+
+/** Commits at these times, each of which adds a key that is named after its time. */
+function commitsAfter(follows: string, ...times: number[]): LoggedCommit[] {
+  return times.map((time) => {
+    const position = `${countOf(follows) + 1}.${time}`;
+    const commit = { follows, position, time, text: `[1,${time},1]\nk${time}\t1` };
+    follows = position;
+    return commit;
+  });
+}
+
+const announcement = (position: string, time: number): LoggedCommit[] => [
+  { follows: position, position, time, text: '' },
+];
+const HEAD = [['head', Buffer.from('head')]] as const;
+const literally = (...parts: (string | number)[]): RegExp =>
+  new RegExp(
+    parts.map((part) => (typeof part === 'number' ? momentText(part).replace('+', '\\+') : part)).join(''),
+  );
+
+describe('The reader of an archive', () => {
+  const newFolder = temporaryFolders();
+  let folder: string;
+  let remarks: string[];
+  const remark = (text: string): void => void remarks.push(text);
+  const runDir = (): string => assert.fail('no node is needed');
+
+  beforeEach(() => {
+    folder = newFolder();
+    remarks = [];
+  });
+
+  async function founded(node = 1, history = '90-1', engine = 'db'): Promise<WrittenFolder> {
+    const written = new WrittenFolder(folder, engine, history, node);
+    await written.base(parseInt(history, 10), NO_POSITION, HEAD);
+    return written;
+  }
+
+  /** @param own what a node says of the engine. Without it, the folder is read without a node. */
+  const open = (own?: ArchivedEngine): Promise<ArchiveReader> =>
+    own === undefined
+      ? ArchiveReader.open({ folder, runDir, remark })
+      : ArchiveReader.of({ folder, engines: { db: own }, excluded: ['web'] }, remark);
+
+  /** Returns the times of the commits that the state contains. */
+  async function at(moment: number, own?: ArchivedEngine): Promise<number[] | undefined> {
+    const state = await (await open(own)).stateAt('db', moment);
+    const text = state?.records.map(([, value]) => Buffer.from(value).toString()).join('');
+    return text === undefined ? undefined : Array.from(text.matchAll(/^k(\d+)\t/gm), ([, time]) => Number(time));
+  }
+
+  async function since(time: number, own?: ArchivedEngine): Promise<unknown[]> {
+    const all: unknown[] = [];
+    for await (const part of (await open(own)).textsSince('db', time))
+      all.push(...(Array.isArray(part) ? part.filter(Boolean).map((text) => Number(text.split(',')[1])) : [part]));
+    return all;
+  }
+
+  function damage(file: string): void {
+    const bytes = readFileSync(file);
+    bytes[bytes.length - 2]! ^= 1;
+    writeFileSync(file, bytes);
+  }
+
+  it('shows each moment, and refuses one after the end unless a node vouches for it', async () => {
+    await (await founded()).chunk(commitsAfter(NO_POSITION, 100, 200, 300));
+    const own = { history: '90-1', position: '3.300' };
+    assert.deepEqual([await at(199), await at(200), await at(300)], [[100], [100, 200], [100, 200, 300]]);
+    assert.deepEqual([await at(LATEST), await at(400, own)], [await at(300), await at(300)]);
+    assert.equal(await at(99), undefined);
+    await assert.rejects(at(400), literally('ends at ', 300));
+    await assert.rejects(at(Date.now() + 3_600_000, own), /is in the future/);
+    await assert.rejects(at(400, { ...own, position: '4.350' }), /ends at/);
+  });
+
+  it('refuses what a node without quorum cannot know, but shows earlier moments', async () => {
+    await (await founded()).chunk(commitsAfter(NO_POSITION, 100, 200));
+    const own = { history: '90-1', position: '2.200', problem: 'this node has no quorum' };
+    for (const read of [() => at(300, own), () => at(LATEST, own), () => since(0, own)])
+      await assert.rejects(read, /this node has no quorum/);
+    assert.deepEqual(await at(150, own), [100]);
+  });
+
+  it('names the ends of a gap, until another node fills it', async () => {
+    const first = await founded();
+    await first.chunk(commitsAfter(NO_POSITION, 100, 200));
+    await first.chunk(commitsAfter('3.300', 400, 500));
+    await assert.rejects(at(250), literally('gap from ', 200, ' to ', 400));
+    await assert.rejects(at(450), /lacks a backup or some writes/);
+    assert.deepEqual(await at(200), [100, 200]);
+    assert.deepEqual(await since(0), [100, 200, { from: 200, to: 300 }, 400, 500]);
+    await (await founded(2)).chunk(commitsAfter('1.100', 200, 300, 400));
+    assert.deepEqual([await at(250), await at(450)], [[100, 200], [100, 200, 300, 400]]);
+    assert.deepEqual(await since(0), [100, 200, 300, 400, 500]);
+  });
+
+  it('refuses a moment before its files begin, if the engine existed then', async () => {
+    await (await founded()).chunk(commitsAfter('5.100', 200));
+    await assert.rejects(at(150), literally('begins at ', 200));
+    assert.deepEqual(await since(50), [{ from: undefined, to: 100 }, 200]);
+    assert.deepEqual(await since(150), [200]);
+  });
+
+  it('shows a state that a restore has abandoned, but does not list its changes', async () => {
+    const written = await founded();
+    await written.chunk(commitsAfter(NO_POSITION, 100, 200, 300, 400));
+    await written.chunk([...announcement('1.100', 500), ...commitsAfter('1.100', 600, 700)]);
+    assert.deepEqual([await at(350), await at(550), await at(LATEST)], [[100, 200, 300], [100], [100, 600, 700]]);
+    await assert.rejects(at(450), literally('gap from ', 400, ' to ', 500));
+    assert.deepEqual(await since(0), [100, 600, 700]);
+  });
+
+  it('refuses only the times that occur twice after the time was set back', async () => {
+    const written = await founded();
+    await written.chunk(commitsAfter(NO_POSITION, 100, 500));
+    await written.chunk(commitsAfter('2.500', 300));
+    await written.chunk(commitsAfter('3.300', 400));
+    const own = { history: '90-1', position: '4.400' };
+    for (const moment of [300, 450, 500]) await assert.rejects(at(moment, own), /set back from .* occur twice/);
+    assert.deepEqual(await at(299), [100]);
+    assert.deepEqual([await at(LATEST), await at(501, own)], [[100, 300, 400, 500], [100, 300, 400, 500]]);
+    assert.deepEqual([await since(0), await since(350)], [[100, 500, 300, 400], [400]]);
+  });
+
+  it("uses another node's files in place of damaged ones, and reports a gap if there are none", async () => {
+    const logs: string[] = [];
+    for (const node of [1, 2]) {
+      const written = await founded(node);
+      await written.chunk(commitsAfter(NO_POSITION, 100), 1);
+      logs.push(await written.chunk(commitsAfter('1.100', 200), 2));
+      await written.chunk(commitsAfter('2.200', 300), 3);
+    }
+    damage(logs[1]!);
+    damage(join(logs[1]!, '../90-0.0.backup'));
+    assert.deepEqual([await at(LATEST), await since(0)], [[100, 200, 300], [100, 200, 300]]);
+    assert.match(remarks.join('\n'), /backup cannot be used[^]*log is damaged at byte 0/);
+    damage(logs[0]!);
+    await assert.rejects(at(250), literally('gap from ', 100, ' to ', 300));
+    assert.deepEqual(await since(0), [100, { from: 100, to: 200 }, 300]);
+  });
+
+  it('reports a gap for a file that expires while it is being read', async () => {
+    const written = await founded();
+    await written.chunk(commitsAfter(NO_POSITION, 100), 1);
+    const expiring = await written.chunk(commitsAfter('1.100', 200), 2);
+    await written.chunk(commitsAfter('2.200', 300), 3);
+    const parts = (await open()).textsSince('db', 0);
+    await parts.next();
+    rmSync(expiring);
+    assert.deepEqual((await parts.next()).value, { from: 100, to: 200 });
+    assert.deepEqual(remarks, []);
+  });
+
+  it('never takes the state of a cluster that has begun without its data for the latest one', async () => {
+    await (await founded()).chunk(commitsAfter(NO_POSITION, 100, 200));
+    await (await founded(1, '490-2')).chunk(commitsAfter(NO_POSITION, 500, 600));
+    const refusal = literally('90-1 ends at ', 200);
+    await assert.rejects(at(LATEST), refusal);
+    await assert.rejects(since(0), refusal);
+    await assert.rejects(at(LATEST, { history: '490-2', position: '2.600' }), refusal);
+    await assert.rejects(at(300), /gap from/);
+    assert.deepEqual([await at(200), await at(550)], [[100, 200], [500]]);
+    assert.deepEqual(await at(LATEST, { history: '90-1', position: '2.200' }), [100, 200]);
+  });
+
+  it('says why it lacks an engine', async () => {
+    await founded();
+    const reader = await open({ history: '90-1' });
+    await assert.rejects(reader.stateAt('web', LATEST), /because of store.exclude/);
+    await assert.rejects(reader.stateAt('bd', LATEST), /no engine "bd", only db/);
+    await assert.rejects(ArchiveReader.of({ engines: {}, excluded: [] }, remark), /keeps no archive/);
+    await assert.rejects(ArchiveReader.open({ folder: join(folder, 'no'), runDir, remark }), /cannot read the archive/);
+  });
+
+  it('writes a backup with idle engines and those without a log, but not those that did not exist yet', async () => {
+    await (await founded()).chunk(commitsAfter(NO_POSITION, 100, 200, 600));
+    await (await founded(1, '90-1', 'idle')).chunk(commitsAfter(NO_POSITION, 100));
+    await (await founded(1, '490-1', 'young')).chunk(commitsAfter(NO_POSITION, 500));
+    await founded(1, '80-1', 'unlogged');
+    await founded(1, '480-1', 'young-unlogged');
+    const file = join(newFolder(), 'backup');
+    const write = (): Promise<{ omitted: string[] }> =>
+      writeArchivedBackup(file, momentText(300), { folder, runDir, remark });
+    assert.deepEqual((await write()).omitted, ['young', 'young-unlogged']);
+    assert.deepEqual([...(await readBackup(createReadStream(file))).keys()], ['db', 'idle', 'unlogged']);
+    assert.match(remarks.join('\n'), literally('last write to db was at ', 200, '[^]*unlogged has no log'));
+    await assert.rejects(write, { code: 'COTERIE_E_BACKUP', message: /exists already/ });
+  });
+});
