@@ -3,7 +3,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import readline from 'node:readline/promises';
 import { mock } from 'node:test';
 import { CoterieError } from '@coterie/sdk';
-import { defineEngine, table, type EngineClient, type EngineTable, type TableType } from '@coterie/sdk/define';
+import { defineEngine, identity, table, type EngineClient, type EngineTable, type TableType } from '@coterie/sdk/define';
+import { z } from 'zod';
 import { SimulatedArchive } from './simulated-archive.js';
 
 type Row = Record<string, unknown>;
@@ -25,6 +26,8 @@ const codeWith = (people: TableType<unknown, unknown>) =>
       people: people as TableType<Row, string>,
       stats: table<Row, string>({ storedAs: 'counters' }),
     },
+    expose: { auth: identity(), calls: ['bad'] },
+    schemas: { bad: [z.enum(['rows', 'people', 'stats']), z.any()] },
     actions: { mail: async () => undefined },
     internal: { expire: ({ rows }, key: string) => void rows.delete(key) },
     commands: {
@@ -290,6 +293,21 @@ describe('coterie undo', function () {
     await holds({ a: 1, b: 2, c: 1 });
   });
 
+  it('takes back all of a repair that began before the period', async () => {
+    await site.administer(async (admin) => {
+      // The id contains the time of the client's clock.
+      const clock = mock.method(Date, 'now', () => Math.floor(site.c.wall));
+      admin.beginCall();
+      clock.mock.restore();
+      await admin.amend('rows', ['a'], [], 'delete');
+      for (const until = site.c.now + 100; site.c.now < until;) await admin.schema();
+      since = new Date(site.c.wall - 50).toISOString();
+      await admin.amend('rows', ['b'], [], 'delete');
+    });
+    assert.equal(await site.undo({ since }), true);
+    await holds({ a: 1, b: 1, c: 1 });
+  });
+
   it('changes nothing with --dry-run, without a terminal, or unless the operator agrees', async () => {
     await db.bad('rows', numbers({ a: 2 }));
     const streams = [process.stdin, process.stdout];
@@ -327,6 +345,8 @@ describe('coterie undo', function () {
     const text = await site.list({ since }, false, { table: 'counters', key: '\u001b' });
     assert.match(text, /bad for eve.*: 1 row\n {2}stats "\\u001b": \(none\) -> {"n":1}\n.*\$undo.*\n.* -> \(none\)\n$/);
     assert.ok(!text.includes('\u001b'));
+    const users = async (user: string): Promise<unknown[]> => (await site.changes({ user })).map((each) => each.user);
+    assert.deepEqual([await users('eve\u001b[2J'), await users('eve')], [['eve\u001b[2J', 'eve\u001b[2J'], []]);
   });
 });
 
@@ -344,7 +364,7 @@ describe('coterie changes and coterie undo in seeded histories', function () {
       await start({ nodes: 3, seed });
       const { c } = site;
       const { random } = c;
-      const rows = new Map(Array.from({ length: 60 }, (_, n): [string, Row] => [`k${n}`, { n: -n }]));
+      const rows = new Map(Array.from({ length: 60 }, (_, n): [string, Row] => [`k${n}`, { n: -1 - n }]));
       await db.good('rows', [...rows]);
       const since = await site.mark();
       const set = (key: string, row: Row | undefined): unknown => (row ? rows.set(key, row) : rows.delete(key));

@@ -12,6 +12,8 @@ import { rowName, rowText } from './list-changes.js';
 import { undoCommand } from './undo-hint.js';
 
 const SHOWN = 5;
+/** How far the engine's time may be behind the clock that has dated the id of a repair. */
+const MAX_SKEW_MS = 5000;
 const TIMER_STATES = {
   ended: 'has run or was cancelled since',
   scheduled: 'stays scheduled, because its call is only partly undone',
@@ -104,7 +106,7 @@ async function planned(
   let [plan, gaps] = await planFrom(selection.since, new Set(id === undefined ? [] : [id]));
   // An import or a bulk repair is undone as a whole, even if it began before the period.
   const earlier = plan.calls.map((call) => call.id).filter((each) => startOfRepair(each) < selection.since);
-  if (earlier.length > 0) [plan, gaps] = await planFrom(Math.min(...earlier.map(startOfRepair)), new Set(earlier));
+  if (earlier.length > 0) [plan, gaps] = await planFrom(Math.min(...earlier.map(startOfRepair)) - MAX_SKEW_MS, new Set(earlier));
   if (id === undefined) log(`Looking at the calls ${selection.period}.`);
   for (const gap of gaps) log(gapText(gap));
   if (plan.calls.length > 0) return { plan, gaps, names };
