@@ -99,6 +99,20 @@ describe('A bulk repair', () => {
     assert.match(lines.at(-1)!, /^Changed 447 rows\. Skipped 3 /);
   });
 
+  it('ends with the command that undoes it, unless it has changed nothing', async () => {
+    const hinted = async (flags: object): Promise<string | undefined> => {
+      await repairMatching(admin as EngineAdmin, {
+        ...{ table: 't', change: 'delete', flags: { where: ['v=1'], ...flags }, undoHint: 'hint' },
+        log: (line) => lines.push(line),
+      });
+      return lines.at(-1);
+    };
+    assert.equal(await hinted({ yes: true }), 'hint');
+    assert.notEqual(await hinted({ 'dry-run': true }), 'hint');
+    admin.amend = async () => 0;
+    assert.notEqual(await hinted({ yes: true }), 'hint');
+  });
+
   it('shows the first five rows, and says how many more match', async () => {
     await repair({ yes: true });
     assert.deepEqual(

@@ -9,7 +9,7 @@ import { UndoRun, type UndoPlan, type Unit } from './apply-undo.js';
 import { Selection, TableNames, callText, changesSince, gapText, type Call } from './calls.js';
 import type { CallFlags } from './flags.js';
 import { rowName, rowText } from './list-changes.js';
-import { undoCommand } from './undo-hint.js';
+import { undoCommand, type NodeFlags } from './undo-hint.js';
 
 const SHOWN = 5;
 /** How far the engine's time may be behind the clock that has dated the id of a repair. */
@@ -23,12 +23,11 @@ const TIMER_STATES = {
 export interface UndoRequest {
   readonly engine: string;
   readonly id?: string | undefined;
-  readonly flags: CallFlags & {
+  readonly flags: CallFlags & NodeFlags & {
     readonly partial?: boolean | undefined;
     readonly except?: readonly string[] | undefined;
     readonly 'dry-run'?: boolean | undefined;
     readonly yes?: boolean | undefined;
-    readonly 'run-dir'?: string | undefined;
   };
   readonly openReader: () => Promise<Pick<ArchiveReader, 'textsSince'>>;
   readonly log: (line: string) => void;
@@ -64,7 +63,7 @@ export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promi
   const [done, refused] = await applied(admin, id, plan.units);
   for (const [unit, reason] of refused) log(`Refused, so ${amountOf([unit])} did not go back: ${reason}`);
   log(`Put back ${amountOf(done)}.`);
-  if (done.length > 0) log(undoCommand(engine, id, flags['run-dir']));
+  if (done.length > 0) log(undoCommand(engine, id, flags));
   return isComplete && refused.size === 0;
 }
 

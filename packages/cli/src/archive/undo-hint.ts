@@ -2,10 +2,18 @@ import { printable } from '@coterie/cli-kit';
 import type { EngineAdmin } from '@coterie/sdk/define';
 import { askNode } from '@coterie/store-leveldb/internal';
 
-/** @param runDir the run folder, if the operator has named one */
-export function undoCommand(engine: string, id: string, runDir: string | undefined): string {
-  const quoted = (word: string): string => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-  return printable(`To undo this: coterie undo ${engine} ${id}${runDir === undefined ? '' : ` --run-dir ${quoted(runDir)}`}`);
+/** The flags with which the operator has chosen a node. */
+export interface NodeFlags {
+  readonly 'run-dir'?: string | undefined;
+  readonly node?: number | undefined;
+}
+
+export function undoCommand(engine: string, id: string, { 'run-dir': runDir, node }: NodeFlags): string {
+  const words = ['coterie', 'undo', engine, id];
+  if (runDir !== undefined) words.push('--run-dir', runDir);
+  if (node !== undefined) words.push('--node', `${node}`);
+  const quoted = words.map((word) => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`));
+  return printable(`To undo this: ${quoted.join(' ')}`);
 }
 
 /**
@@ -16,11 +24,11 @@ export async function beginUndoable(
   admin: EngineAdmin,
   engine: string,
   runDir: string,
-  flags: { readonly 'run-dir'?: string | undefined },
+  flags: NodeFlags,
 ): Promise<string | undefined> {
   const id = admin.beginCall();
   // A repair must also work on a node without the plugin, or with an earlier release.
   const answer = await askNode(runDir, engine).catch(() => undefined);
   const isArchived = answer?.folder !== undefined && Object.hasOwn(answer.engines, engine);
-  return isArchived ? undoCommand(engine, id, flags['run-dir']) : undefined;
+  return isArchived ? undoCommand(engine, id, flags) : undefined;
 }
