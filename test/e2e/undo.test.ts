@@ -61,7 +61,10 @@ describe('The archive of real nodes', function () {
       const words = { stock: NAME, '/mnt/archive': archive, '14:05': '', 'rmt3k1x9c.5be07a': '' };
       /** Runs the page's next command. There is no terminal on which to agree. */
       const next = async (pattern: RegExp): Promise<string> => {
-        const line = Object.entries(words).reduce((text, [word, own]) => text.replace(word, own), lines.shift()!);
+        const line = Object.entries(words).reduce(
+          (text, [word, own]) => text.replace(word, own),
+          lines.shift()!,
+        );
         const output = await shell(deployment, line.startsWith('coterie undo') ? `${line} --yes` : line);
         assert.match(output, pattern, `${line}\n${output}`);
         return output;
@@ -82,7 +85,9 @@ describe('The archive of real nodes', function () {
       deployment.start(1, { sections });
       await deployment.ready(1);
       await client.call('pay', 2);
-      await next(/^0: These are the changes from .*\n(.* reprice .*: 1 row\n {2}orders \d: .*"total":10.*"total":0.*\n){3}$/);
+      await next(
+        /^0: These are the changes from .*\n(.* reprice .*: 1 row\n {2}orders \d: .*"total":10.*"total":0.*\n){3}$/,
+      );
       await next(/^0: These are the rows as they were stored at [^]*5000/);
       await next(/^1: [^]*orders 2 was changed since by .* pay [^]*Would put back 2 rows/);
       await next(/^1: [^]*Put back 2 rows/);
@@ -90,13 +95,17 @@ describe('The archive of real nodes', function () {
       assert.deepEqual(await client.call('order', 2), { status: 'paid', total: 10 });
       assert.equal(await client.call('sum'), 5000);
 
-      for (const end = performance.now() + 7000; performance.now() < end; await sleep(50)) await client.call('tick');
+      for (const end = performance.now() + 7000; performance.now() < end; await sleep(50))
+        await client.call('tick');
       const acknowledged = (await client.call('last')) as number;
       await deployment.kill(1, 2, 3);
       for (const node of deployment.nodes) rmSync(deployment.stateDir(node), { recursive: true });
       await next(/^0: The last write to app was at [^]*Wrote a backup/);
       for (const node of deployment.nodes) {
-        assert.match(await shell(deployment, `coterie restore rescue.backup ${deployment.stateDir(node)}`), /^0: /);
+        assert.match(
+          await shell(deployment, `coterie restore rescue.backup ${deployment.stateDir(node)}`),
+          /^0: /,
+        );
         deployment.start(node, { sections });
       }
       for (const node of deployment.nodes) await deployment.ready(node);
@@ -108,7 +117,10 @@ describe('The archive of real nodes', function () {
       const imported = await shell(deployment, `coterie import ${NAME} orders new.jsonl`);
       const [, undo] = /\nTo undo this: (.*)\n$/.exec(imported) ?? assert.fail(imported);
       assert.match(await shell(deployment, `${undo} --yes`), /^0: [^]*Put back 1 row/);
-      const exported = await shell(deployment, `coterie export ${NAME} orders --at ${words['14:05']} | wc -l`);
+      const exported = await shell(
+        deployment,
+        `coterie export ${NAME} orders --at ${words['14:05']} | wc -l`,
+      );
       assert.match(exported, /^0: [^]*\n500\n$/);
     }).finally(() => rmSync(archive, { recursive: true, force: true }));
   });
@@ -129,7 +141,10 @@ describe('The archive of real nodes', function () {
       const since = await mark();
       await old.call('reprice', 1);
       await deployment.client(1).call('reprice', 2);
-      await says(`coterie changes ${NAME} --since ${since}`, /^0: [^]* {2}\? on node 3: 1 row\n[^]* reprice .*on node 1/);
+      await says(
+        `coterie changes ${NAME} --since ${since}`,
+        /^0: [^]* {2}\? on node 3: 1 row\n[^]* reprice .*on node 1/,
+      );
       await says(`coterie undo ${NAME} --since ${since} --command '?' --yes`, /^0: [^]*Put back 1 row/);
       assert.equal(await old.call('sum'), 40);
 

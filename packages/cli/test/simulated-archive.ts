@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { CommitHooks, definePlugin, empty, extend, type Client, type Commit, type CommitHook } from '@coterie/sdk';
+import {
+  CommitHooks,
+  definePlugin,
+  empty,
+  extend,
+  type Client,
+  type Commit,
+  type CommitHook,
+} from '@coterie/sdk';
 import { EngineAdmin, type EngineDefinition } from '@coterie/sdk/define';
 import type { Gap } from '@coterie/store-leveldb/internal';
 import { StreamServer } from '@coterie/test-support';
@@ -108,7 +116,10 @@ export class SimulatedArchive {
    * Returns false where the command would exit with 1.
    * @param prepare may intercept the calls of the client
    */
-  undo(flags: UndoRequest['flags'] & { id?: string }, prepare?: (admin: EngineAdmin) => void): Promise<boolean> {
+  undo(
+    flags: UndoRequest['flags'] & { id?: string },
+    prepare?: (admin: EngineAdmin) => void,
+  ): Promise<boolean> {
     this.output = '';
     return this.administer((admin) => {
       prepare?.(admin);
@@ -143,7 +154,11 @@ export class SimulatedArchive {
 
   async *textsSince(_engine: string, since: number): AsyncGenerator<string[] | Gap, void> {
     const path: Commit[] = [];
-    for (let each = this.commits.get(this.tip); each && each.time >= since; each = this.commits.get(each.follows))
+    for (
+      let each = this.commits.get(this.tip);
+      each && each.time >= since;
+      each = this.commits.get(each.follows)
+    )
       path.push(each);
     const { gap } = this;
     let isReported = false;

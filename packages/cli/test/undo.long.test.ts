@@ -3,7 +3,14 @@ import { syncBuiltinESMExports } from 'node:module';
 import readline from 'node:readline/promises';
 import { mock } from 'node:test';
 import { CoterieError } from '@coterie/sdk';
-import { defineEngine, identity, table, type EngineClient, type EngineTable, type TableType } from '@coterie/sdk/define';
+import {
+  defineEngine,
+  identity,
+  table,
+  type EngineClient,
+  type EngineTable,
+  type TableType,
+} from '@coterie/sdk/define';
 import { z } from 'zod';
 import { SimulatedArchive } from './simulated-archive.js';
 
@@ -39,7 +46,8 @@ const codeWith = (people: TableType<unknown, unknown>) =>
         stats.set('calls', { n: Number(stats.get('calls')?.['n'] ?? 0) + 1 });
       },
       fill(context, name: Name, from: number, count: number) {
-        for (let n = from; n < from + count; n++) context[name].set(`k${n}`, { email: n, text: 'x'.repeat(500) });
+        for (let n = from; n < from + count; n++)
+          context[name].set(`k${n}`, { email: n, text: 'x'.repeat(500) });
       },
       wipe(context, name: Name) {
         context[name].clear();
@@ -102,7 +110,10 @@ describe('coterie undo', function () {
     await db.bad('rows', numbers({ c: null, d: 2 }));
     await db.good('rows', numbers({ b: 3 }));
     assert.equal(await site.undo({ since, command: 'bad' }), false);
-    assert.match(site.output, /Leaving 1 call alone.*\n {2}\S+ {2}\S+ {2}bad .*\n {4}rows "b" was changed since by .* good /);
+    assert.match(
+      site.output,
+      /Leaving 1 call alone.*\n {2}\S+ {2}\S+ {2}bad .*\n {4}rows "b" was changed since by .* good /,
+    );
     await holds({ a: 2, b: 3, c: 1 });
   });
 
@@ -141,8 +152,15 @@ describe('coterie undo', function () {
   });
 
   it('puts back rows and fields with --partial, also twice', async () => {
-    await db.bad('rows', [['a', { n: 2, added: true }], ['b', { n: 2 }], ['c', { n: 2 }]]);
-    await db.good('rows', [['a', { n: 2, added: true, own: 1 }], ['b', { n: 3 }]]);
+    await db.bad('rows', [
+      ['a', { n: 2, added: true }],
+      ['b', { n: 2 }],
+      ['c', { n: 2 }],
+    ]);
+    await db.good('rows', [
+      ['a', { n: 2, added: true, own: 1 }],
+      ['b', { n: 3 }],
+    ]);
     for (let run = 0; run < 2; run++) {
       assert.equal(await site.undo({ since, command: 'bad', partial: true }), false);
       assert.deepEqual(site.output.match(/rows "\w" \(.*\) was changed/g), ['rows "b" (n) was changed']);
@@ -170,7 +188,10 @@ describe('coterie undo', function () {
     await db.lease('a', 60_000, 'expire');
     await site.c.run(2000);
     assert.equal(await site.undo({ since }), true);
-    assert.match(site.output, /Cannot take back 1 timer:\n {2}3 \(mail\) has run[^]*Put back 4 rows and 3 timers/);
+    assert.match(
+      site.output,
+      /Cannot take back 1 timer:\n {2}3 \(mail\) has run[^]*Put back 4 rows and 3 timers/,
+    );
     await site.c.run(70_000);
     assert.deepEqual(await db.all('rows'), rows);
     assert.deepEqual([await db.release('expire'), await db.release('mail')], [true, true]);
@@ -201,9 +222,16 @@ describe('coterie undo', function () {
   });
 
   it('refuses a call whose unique value is taken, and undoes the others in an order that frees theirs', async () => {
-    await db.good('people', [['p', { email: 1 }], ['q', { email: 2 }], ['r', { email: 3 }]]);
+    await db.good('people', [
+      ['p', { email: 1 }],
+      ['q', { email: 2 }],
+      ['r', { email: 3 }],
+    ]);
     since = await site.mark();
-    await db.bad('people', [['p', null], ['r', null]]);
+    await db.bad('people', [
+      ['p', null],
+      ['r', null],
+    ]);
     await db.bad('people', [['q', null]]);
     await db.bad('people', [['s', { email: 2 }]]);
     await db.good('people', [['t', { email: 1 }]]);
@@ -235,12 +263,21 @@ describe('coterie undo', function () {
   });
 
   it('passes rows through a migration, which is no later change', async () => {
-    await db.good('people', [['p', { email: 1, name: 'Ada' }], ['q', { email: 2, name: 'Bo' }]]);
+    await db.good('people', [
+      ['p', { email: 1, name: 'Ada' }],
+      ['q', { email: 2, name: 'Bo' }],
+    ]);
     since = await site.mark();
-    await db.bad('people', [['p', { email: 1, name: 'wrong' }], ['q', null]]);
+    await db.bad('people', [
+      ['p', { email: 1, name: 'wrong' }],
+      ['q', null],
+    ]);
     await migrate();
     for (let run = 0; run < 2; run++) assert.equal(await site.undo({ since }), true, site.output);
-    assert.deepEqual(await db.all('people'), { p: { email: 1, names: ['Ada'] }, q: { email: 2, names: ['Bo'] } });
+    assert.deepEqual(await db.all('people'), {
+      p: { email: 1, names: ['Ada'] },
+      q: { email: 2, names: ['Bo'] },
+    });
   });
 
   describe('of a large clear', () => {
@@ -340,13 +377,23 @@ describe('coterie undo', function () {
   });
 
   it('is shown by coterie changes, whose text cannot control a terminal', async () => {
-    await db.withOptions({ auth: { id: 'eve\u001b[2J' } }).bad('stats', [['\u001b', { n: 1 }], ['other', { n: 1 }]]);
+    await db.withOptions({ auth: { id: 'eve\u001b[2J' } }).bad('stats', [
+      ['\u001b', { n: 1 }],
+      ['other', { n: 1 }],
+    ]);
     await site.undo({ since });
     const text = await site.list({ since }, false, { table: 'counters', key: '\u001b' });
-    assert.match(text, /bad for eve.*: 1 row\n {2}stats "\\u001b": \(none\) -> {"n":1}\n.*\$undo.*\n.* -> \(none\)\n$/);
+    assert.match(
+      text,
+      /bad for eve.*: 1 row\n {2}stats "\\u001b": \(none\) -> {"n":1}\n.*\$undo.*\n.* -> \(none\)\n$/,
+    );
     assert.ok(!text.includes('\u001b'));
-    const users = async (user: string): Promise<unknown[]> => (await site.changes({ user })).map((each) => each.user);
-    assert.deepEqual([await users('eve\u001b[2J'), await users('eve')], [['eve\u001b[2J', 'eve\u001b[2J'], []]);
+    const users = async (user: string): Promise<unknown[]> =>
+      (await site.changes({ user })).map((each) => each.user);
+    assert.deepEqual(
+      [await users('eve\u001b[2J'), await users('eve')],
+      [['eve\u001b[2J', 'eve\u001b[2J'], []],
+    );
   });
 });
 
@@ -367,14 +414,17 @@ describe('coterie changes and coterie undo in seeded histories', function () {
       const rows = new Map(Array.from({ length: 60 }, (_, n): [string, Row] => [`k${n}`, { n: -1 - n }]));
       await db.good('rows', [...rows]);
       const since = await site.mark();
-      const set = (key: string, row: Row | undefined): unknown => (row ? rows.set(key, row) : rows.delete(key));
+      const set = (key: string, row: Row | undefined): unknown =>
+        row ? rows.set(key, row) : rows.delete(key);
       /** The calls that are in force. */
       let calls: Call[] = [];
       let count = 0;
       const work = async (fault: () => void): Promise<void> => {
         const from = await site.mark();
         const made = Array.from({ length: 12 }, (): Call => {
-          const keys = new Set(Array.from({ length: random.between(1, 3) }, () => random.pick([...rows.keys()])));
+          const keys = new Set(
+            Array.from({ length: random.between(1, 3) }, () => random.pick([...rows.keys()])),
+          );
           if (random.chance(0.3)) keys.add(`new${count++}`);
           const writes = [...keys].map((key) => {
             const before = rows.get(key);
@@ -386,14 +436,18 @@ describe('coterie changes and coterie undo in seeded histories', function () {
         });
         // The calls share batches, in which they overwrite each other's rows.
         const answers = made.map(({ command, writes }) =>
-          db[command]('rows', writes.map(([key, , after]) => [key, after ?? null])),
+          db[command](
+            'rows',
+            writes.map(([key, , after]) => [key, after ?? null]),
+          ),
         );
         fault();
         await Promise.all(answers);
         calls.push(...made);
         const listed = await site.changes({ since: from });
         const ids = [...new Set(listed.map(({ id }) => id))];
-        const byKey = (a: readonly unknown[], b: readonly unknown[]): number => (String(a[0]) < String(b[0]) ? -1 : 1);
+        const byKey = (a: readonly unknown[], b: readonly unknown[]): number =>
+          String(a[0]) < String(b[0]) ? -1 : 1;
         assert.deepEqual(
           ids.map((id) => {
             const own = listed.filter((each) => each.id === id);
@@ -405,14 +459,20 @@ describe('coterie changes and coterie undo in seeded histories', function () {
       const undo = async (command: Call['command']): Promise<void> => {
         const staying: Call[] = [];
         for (const call of calls.toReversed()) {
-          const isCovered = call.writes.some(([key]) => staying.some(({ writes }) => writes.some(([own]) => own === key)));
+          const isCovered = call.writes.some(([key]) =>
+            staying.some(({ writes }) => writes.some(([own]) => own === key)),
+          );
           if (call.command !== command || isCovered) staying.unshift(call);
           else for (const [key, before] of call.writes) set(key, before);
         }
         calls = staying;
         const isComplete = await site.undo({ since, command });
         assert.deepEqual(await db.all('rows'), Object.fromEntries(rows), site.output);
-        assert.equal(isComplete, calls.every((call) => call.command !== command), site.output);
+        assert.equal(
+          isComplete,
+          calls.every((call) => call.command !== command),
+          site.output,
+        );
       };
 
       await work(() => c.kill(2));

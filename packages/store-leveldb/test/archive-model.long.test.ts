@@ -46,7 +46,10 @@ describe('The archives of a simulated cluster', function () {
       const commits = new Map<number, Commit[]>([1, 2, 3].map((node) => [node, []]));
       const hookOn = (node: number) => {
         const hook: CommitHook = { follow: () => (commit) => void commits.get(node)!.push(commit) };
-        return { name: 'hook', plugin: definePlugin({ provides: [extend(CommitHooks, { useValue: hook })] }) };
+        return {
+          name: 'hook',
+          plugin: definePlugin({ provides: [extend(CommitHooks, { useValue: hook })] }),
+        };
       };
       const c = cluster({ nodes: 3, seed, plugins: (node) => [hookOn(node), db] });
       const { random } = c;
@@ -106,8 +109,13 @@ describe('The archives of a simulated cluster', function () {
           await work(other, () => {
             // This write can never become safe.
             if (fault !== 'partition') return c.kill(victim);
-            c.partition([victim], c.ids.filter((node) => node !== victim));
-            c.use(db, victim, { timeout: 1 }).run('put', 'lost', 0).catch(() => undefined);
+            c.partition(
+              [victim],
+              c.ids.filter((node) => node !== victim),
+            );
+            c.use(db, victim, { timeout: 1 })
+              .run('put', 'lost', 0)
+              .catch(() => undefined);
           });
           if (fault === 'partition') c.crash(victim);
           if (fault === 'wipe') c.disk(victim).wipe();
@@ -142,7 +150,11 @@ describe('The archives of a simulated cluster', function () {
       );
       assert.ok(checked.length > 30);
       for (const moment of [...checked, LATEST])
-        assert.deepEqual(await rowsAt(moment), states.findLast(([time]) => time <= moment)![1], `at ${moment}`);
+        assert.deepEqual(
+          await rowsAt(moment),
+          states.findLast(([time]) => time <= moment)![1],
+          `at ${moment}`,
+        );
       await assert.rejects(rowsAt(downtime[1]! - 1900), /has a gap from/);
     });
 });

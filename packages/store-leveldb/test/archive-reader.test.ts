@@ -58,13 +58,17 @@ describe('The reader of an archive', () => {
   async function at(moment: number, own?: ArchivedEngine): Promise<number[] | undefined> {
     const state = await (await open(own)).stateAt('db', moment);
     const text = state?.records.map(([, value]) => Buffer.from(value).toString()).join('');
-    return text === undefined ? undefined : Array.from(text.matchAll(/^k(\d+)\t/gm), ([, time]) => Number(time));
+    return text === undefined
+      ? undefined
+      : Array.from(text.matchAll(/^k(\d+)\t/gm), ([, time]) => Number(time));
   }
 
   async function since(time: number, own?: ArchivedEngine): Promise<unknown[]> {
     const all: unknown[] = [];
     for await (const part of (await open(own)).textsSince('db', time))
-      all.push(...(Array.isArray(part) ? part.filter(Boolean).map((text) => Number(text.split(',')[1])) : [part]));
+      all.push(
+        ...(Array.isArray(part) ? part.filter(Boolean).map((text) => Number(text.split(',')[1])) : [part]),
+      );
     return all;
   }
 
@@ -102,7 +106,13 @@ describe('The reader of an archive', () => {
     assert.deepEqual(await at(200), [100, 200]);
     assert.deepEqual(await since(0), [100, 200, { from: 200, to: 300 }, 400, 500]);
     await (await founded(2)).chunk(commitsAfter('1.100', 200, 300, 400));
-    assert.deepEqual([await at(250), await at(450)], [[100, 200], [100, 200, 300, 400]]);
+    assert.deepEqual(
+      [await at(250), await at(450)],
+      [
+        [100, 200],
+        [100, 200, 300, 400],
+      ],
+    );
     assert.deepEqual(await since(0), [100, 200, 300, 400, 500]);
   });
 
@@ -117,7 +127,10 @@ describe('The reader of an archive', () => {
     const written = await founded();
     await written.chunk(commitsAfter(NO_POSITION, 100, 200, 300, 400));
     await written.chunk([...announcement('1.100', 500), ...commitsAfter('1.100', 600, 700)]);
-    assert.deepEqual([await at(350), await at(550), await at(LATEST)], [[100, 200, 300], [100], [100, 600, 700]]);
+    assert.deepEqual(
+      [await at(350), await at(550), await at(LATEST)],
+      [[100, 200, 300], [100], [100, 600, 700]],
+    );
     await assert.rejects(at(450), literally('gap from ', 400, ' to ', 500));
     assert.deepEqual(await since(0), [100, 600, 700]);
   });
@@ -128,9 +141,16 @@ describe('The reader of an archive', () => {
     await written.chunk(commitsAfter('2.500', 300));
     await written.chunk(commitsAfter('3.300', 400));
     const own = { history: '90-1', position: '4.400' };
-    for (const moment of [300, 450, 500]) await assert.rejects(at(moment, own), /set back from .* occur twice/);
+    for (const moment of [300, 450, 500])
+      await assert.rejects(at(moment, own), /set back from .* occur twice/);
     assert.deepEqual(await at(299), [100]);
-    assert.deepEqual([await at(LATEST), await at(501, own)], [[100, 300, 400, 500], [100, 300, 400, 500]]);
+    assert.deepEqual(
+      [await at(LATEST), await at(501, own)],
+      [
+        [100, 300, 400, 500],
+        [100, 300, 400, 500],
+      ],
+    );
     assert.deepEqual([await since(0), await since(350)], [[100, 500, 300, 400], [400]]);
   });
 
@@ -144,7 +164,13 @@ describe('The reader of an archive', () => {
     }
     damage(logs[1]!);
     damage(join(logs[1]!, '../90-0.0.backup'));
-    assert.deepEqual([await at(LATEST), await since(0)], [[100, 200, 300], [100, 200, 300]]);
+    assert.deepEqual(
+      [await at(LATEST), await since(0)],
+      [
+        [100, 200, 300],
+        [100, 200, 300],
+      ],
+    );
     assert.match(remarks.join('\n'), /backup cannot be used[^]*log is damaged at byte 0/);
     damage(logs[0]!);
     await assert.rejects(at(250), literally('gap from ', 100, ' to ', 300));
@@ -181,7 +207,10 @@ describe('The reader of an archive', () => {
     await assert.rejects(reader.stateAt('web', LATEST), /because of store.exclude/);
     await assert.rejects(reader.stateAt('bd', LATEST), /no engine "bd", only db/);
     await assert.rejects(ArchiveReader.of({ engines: {}, excluded: [] }, remark), /keeps no archive/);
-    await assert.rejects(ArchiveReader.open({ folder: join(folder, 'no'), runDir, remark }), /cannot read the archive/);
+    await assert.rejects(
+      ArchiveReader.open({ folder: join(folder, 'no'), runDir, remark }),
+      /cannot read the archive/,
+    );
   });
 
   it('writes a backup with idle engines and those without a log, but not those that did not exist yet', async () => {

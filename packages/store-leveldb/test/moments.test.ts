@@ -40,7 +40,18 @@ describe('A time that an operator gives', () => {
   });
 
   it('is refused if it is malformed', () => {
-    const texts = ['', '14', '25:00', '24:00', '14:60', '14:05Z', '2030-01-31', '2030-02-30T10:00', '10M', '2 pm'];
+    const texts = [
+      '',
+      '14',
+      '25:00',
+      '24:00',
+      '14:60',
+      '14:05Z',
+      '2030-01-31',
+      '2030-02-30T10:00',
+      '10M',
+      '2 pm',
+    ];
     for (const text of texts) assert.throws(() => momentOf(text, NOW), /is not a time/, text);
   });
 });

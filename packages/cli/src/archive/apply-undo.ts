@@ -51,7 +51,9 @@ export class UndoRun {
   /** If a unit needs several transactions and the node refuses a later one, this takes the earlier ones back. */
   private async applyUnit(unit: Unit): Promise<void> {
     const applied: Unit[] = [];
-    const open: Unit[] = packed(unit, charsOf(unit) > MAX_UNIT_CHARS ? BATCH_CHARS : Infinity, (each) => charsOf([each]));
+    const open: Unit[] = packed(unit, charsOf(unit) > MAX_UNIT_CHARS ? BATCH_CHARS : Infinity, (each) =>
+      charsOf([each]),
+    );
     for (let part; (part = open.shift()) !== undefined;)
       try {
         await this.send(part);
@@ -61,7 +63,8 @@ export class UndoRun {
           open.unshift(...halves(part));
           continue;
         }
-        if (isRefusal(error)) for (const earlier of applied.reverse()) await this.takeBack(earlier, error as Error);
+        if (isRefusal(error))
+          for (const earlier of applied.reverse()) await this.takeBack(earlier, error as Error);
         throw error;
       }
   }

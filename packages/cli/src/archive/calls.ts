@@ -75,7 +75,9 @@ export class TableNames {
   /** Returns undefined if the engine has no such table today. */
   stored(table: string): string | undefined {
     const { tables } = this;
-    return (tables.findLast(({ name }) => name === table) ?? tables.find(({ storedAs }) => storedAs === table))?.storedAs;
+    return (
+      tables.findLast(({ name }) => name === table) ?? tables.find(({ storedAs }) => storedAs === table)
+    )?.storedAs;
   }
 
   declared(table: string): string {

@@ -4,13 +4,17 @@ import { usage } from '../engines/defined-engine.js';
 export const TIMES_HELP =
   'A TIME is a local time of today such as 14:05, a date with a time such as 2030-01-31T14:05 or 2030-01-31T14:05Z, or an age such as 90s, 10m, 2h or 1d.';
 
-const ARCHIVE = { summary: "Read this archive instead of the node's own. No daemon is needed", helpValue: 'FOLDER' };
+const ARCHIVE = {
+  summary: "Read this archive instead of the node's own. No daemon is needed",
+  helpValue: 'FOLDER',
+};
 
 export const ARCHIVE_FLAG = Flags.string(ARCHIVE);
 
 export const AT_FLAGS = {
   at: Flags.string({
-    summary: 'Read the rows from the archive as they were at this time, such as 14:05, 10m or 2030-01-31T14:05Z',
+    summary:
+      'Read the rows from the archive as they were at this time, such as 14:05, 10m or 2030-01-31T14:05Z',
     helpValue: 'TIME',
     exclusive: ['backup', 'stale'],
   }),

@@ -36,7 +36,8 @@ export async function* listChanges(
       if (json) return rows.map((row) => jsonLine(change, row, names));
       // The history of one row is worth its full length.
       const shown = rows.slice(0, SHOWN_ROWS).map((row) => `  ${rowText(row, names, key !== undefined)}`);
-      const more = rows.length > SHOWN_ROWS ? [`  and ${rows.length - SHOWN_ROWS} more, which --json lists`] : [];
+      const more =
+        rows.length > SHOWN_ROWS ? [`  and ${rows.length - SHOWN_ROWS} more, which --json lists`] : [];
       return [printable(`${callText(change)}: ${rowsText(rows.length)}`), ...shown, ...more];
     });
     if (lines.length > 0) yield `${lines.join('\n')}\n`;
@@ -44,7 +45,11 @@ export async function* listChanges(
 }
 
 /** A row can be null, so a row that does not exist is a missing field. */
-function jsonLine({ id, time, command, user, operator, uid, node }: Change, row: Write, names: TableNames): string {
+function jsonLine(
+  { id, time, command, user, operator, uid, node }: Change,
+  row: Write,
+  names: TableNames,
+): string {
   return toRowJson({
     id,
     time: new Date(time).toISOString(),

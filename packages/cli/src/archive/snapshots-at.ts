@@ -20,7 +20,9 @@ export async function snapshotsAt(
   const when = moment === LATEST ? 'the end of the archive' : momentText(moment);
   if (state === undefined) throw usage(`${engine} did not exist at ${when}, or was no longer archived`);
   if (!state.isExact) throw usage(`the archive has no log of ${engine}, which may have no tables`);
-  remark(`These are the rows as they were stored at ${when}. The last write was at ${momentText(state.time)}.`);
+  remark(
+    `These are the rows as they were stored at ${when}. The last write was at ${momentText(state.time)}.`,
+  );
   return snapshotOfEntries(async function* () {
     // The last record is the head of the backup.
     for (const [, entry] of state.records.slice(0, -1)) yield entry;

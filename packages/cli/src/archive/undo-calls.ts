@@ -23,12 +23,13 @@ const TIMER_STATES = {
 export interface UndoRequest {
   readonly engine: string;
   readonly id?: string | undefined;
-  readonly flags: CallFlags & NodeFlags & {
-    readonly partial?: boolean | undefined;
-    readonly except?: readonly string[] | undefined;
-    readonly 'dry-run'?: boolean | undefined;
-    readonly yes?: boolean | undefined;
-  };
+  readonly flags: CallFlags &
+    NodeFlags & {
+      readonly partial?: boolean | undefined;
+      readonly except?: readonly string[] | undefined;
+      readonly 'dry-run'?: boolean | undefined;
+      readonly yes?: boolean | undefined;
+    };
   readonly openReader: () => Promise<Pick<ArchiveReader, 'textsSince'>>;
   readonly log: (line: string) => void;
 }
@@ -52,7 +53,9 @@ export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promi
   if (flags.yes !== true) {
     // A pipe into a pager must not count as consent.
     if (!process.stdin.isTTY || !process.stdout.isTTY)
-      throw usage(`nothing was changed, because there is no terminal to ask on. Add --yes to put back ${amount}`);
+      throw usage(
+        `nothing was changed, because there is no terminal to ask on. Add --yes to put back ${amount}`,
+      );
     log(`This will put back ${amount}.`);
     if (!(await confirmed())) {
       log('Nothing was changed.');
@@ -105,11 +108,14 @@ async function planned(
   let [plan, gaps] = await planFrom(selection.since, new Set(id === undefined ? [] : [id]));
   // An import or a bulk repair is undone as a whole, even if it began before the period.
   const earlier = plan.calls.map((call) => call.id).filter((each) => startOfRepair(each) < selection.since);
-  if (earlier.length > 0) [plan, gaps] = await planFrom(Math.min(...earlier.map(startOfRepair)) - MAX_SKEW_MS, new Set(earlier));
+  if (earlier.length > 0)
+    [plan, gaps] = await planFrom(Math.min(...earlier.map(startOfRepair)) - MAX_SKEW_MS, new Set(earlier));
   if (id === undefined) log(`Looking at the calls ${selection.period}.`);
   for (const gap of gaps) log(gapText(gap));
   if (plan.calls.length > 0) return { plan, gaps, names };
-  throw usage(`the archive has no ${id === undefined ? 'such call' : `call ${id}`} that has changed anything`);
+  throw usage(
+    `the archive has no ${id === undefined ? 'such call' : `call ${id}`} that has changed anything`,
+  );
 }
 
 function isOwnWork({ command }: Call): boolean {
@@ -131,15 +137,18 @@ function* planLines(plan: UndoPlan, names: TableNames, isPartial: boolean): Gene
   yield* someOf(rows, (row) => rowText(row, names));
   const staying = new Set(conflicts.map(({ call }) => call)).size;
   if (staying > 0 && isPartial) yield 'These rows or fields stay, because later calls have changed them:';
-  else if (staying > 0) yield `Leaving ${counted(staying, 'call')} alone, because later calls have changed the same rows:`;
+  else if (staying > 0)
+    yield `Leaving ${counted(staying, 'call')} alone, because later calls have changed the same rows:`;
   for (const { call, row, fields, by } of conflicts) {
     yield `  ${callText(call)}`;
     const later = by === undefined ? 'a call that the archive lacks' : callText(by);
     yield `    ${rowName(row, names)}${fields ? ` (${fields.join(', ')})` : ''} was changed since by ${later}`;
   }
-  if (staying > 0 && !isPartial) yield '--partial puts back the other rows and fields, and --except leaves out a table.';
+  if (staying > 0 && !isPartial)
+    yield '--partial puts back the other rows and fields, and --except leaves out a table.';
   if (stayingTimers.length > 0) yield `Cannot take back ${counted(stayingTimers.length, 'timer')}:`;
-  for (const { timer, command, state } of stayingTimers) yield `  ${timer} (${command}) ${TIMER_STATES[state]}`;
+  for (const { timer, command, state } of stayingTimers)
+    yield `  ${timer} (${command}) ${TIMER_STATES[state]}`;
 }
 
 function* someOf<T>(items: readonly T[], textOf: (item: T) => string): Generator<string, void> {
@@ -147,7 +156,11 @@ function* someOf<T>(items: readonly T[], textOf: (item: T) => string): Generator
   if (items.length > SHOWN) yield `  and ${items.length - SHOWN} more`;
 }
 
-async function applied(admin: EngineAdmin, id: string, units: readonly Unit[]): Promise<[Unit[], Map<Unit, string>]> {
+async function applied(
+  admin: EngineAdmin,
+  id: string,
+  units: readonly Unit[],
+): Promise<[Unit[], Map<Unit, string>]> {
   using progress = new Progress();
   const total = units.flat().length;
   const run = new UndoRun(admin, id, (written) => progress.show(written, written / total));

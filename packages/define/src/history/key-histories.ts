@@ -48,7 +48,15 @@ export async function historiesOf(
       const add = (id: string, was: string | undefined, is: string | undefined): void => {
         if (isOne && !edits.has(id)) edits.set(detached(id), []);
         // A slice would keep its whole chunk of the log in memory.
-        edits.get(id)?.push({ call: (call ??= callOf(change)), isChosen: isOne, was: was && detached(was), is: is && detached(is), undoes });
+        edits
+          .get(id)
+          ?.push({
+            call: (call ??= callOf(change)),
+            isChosen: isOne,
+            was: was && detached(was),
+            is: is && detached(is),
+            undoes,
+          });
       };
       for (const { id, table, was, is } of change.writes)
         if (table !== undefined && !except.includes(table)) add(id, was, is);
@@ -68,7 +76,12 @@ function timerChanges({ writes }: Change, shiftMs: number): Map<number, { was?: 
       const text = write[side];
       if (write.id[0] !== Prefix.timer || text === undefined) continue;
       const { id, due, command, line } = timerOf([write.id, text]);
-      const timer: UndoneTimer = { due: due - shiftMs, command, line, job: jobs.get(Prefix.action + id)?.[side] };
+      const timer: UndoneTimer = {
+        due: due - shiftMs,
+        command,
+        line,
+        job: jobs.get(Prefix.action + id)?.[side],
+      };
       timers.set(id, { ...timers.get(id), [side]: JSON.stringify(timer) });
     }
   return timers;

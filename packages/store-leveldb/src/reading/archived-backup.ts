@@ -43,7 +43,9 @@ export async function writeArchivedBackup(
     }
     if (stores.size === 0) throw new RangeError('the archive has no engine that existed at that time');
     if (omitted.size > 0)
-      remark(`The backup omits the engines that did not exist then, or are not archived: ${[...omitted].join(', ')}.`);
+      remark(
+        `The backup omits the engines that did not exist then, or are not archived: ${[...omitted].join(', ')}.`,
+      );
     return { bytes: await writeBackup(file, pagesOf(backupParts(stores)), mustBeNew), omitted: [...omitted] };
   } catch (cause) {
     const isExplained = cause instanceof RangeError || (cause instanceof Error && 'syscall' in cause);

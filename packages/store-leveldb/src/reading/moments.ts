@@ -16,7 +16,8 @@ export function momentOf(text: string, now = Date.now()): number {
   if (word.toLowerCase() === 'latest') return LATEST;
   const [, amount, unit] = AGE.exec(word) ?? [];
   if (unit !== undefined) return now - Number(amount) * UNIT_MS[unit]!;
-  const [, date, hours = '', minutes, seconds = '00', fraction = '', zone] = TIME.exec(word.toUpperCase()) ?? [];
+  const [, date, hours = '', minutes, seconds = '00', fraction = '', zone] =
+    TIME.exec(word.toUpperCase()) ?? [];
   const day = date ?? momentText(now).slice(0, 10);
   const clock = `${hours.padStart(2, '0')}:${minutes}:${seconds}`;
   const asUtc = Date.parse(`${day}T${clock}${fraction}Z`);
@@ -24,7 +25,9 @@ export function momentOf(text: string, now = Date.now()): number {
   // Date.parse turns 30 February into March, and 24:00 into the next day.
   const exists = !Number.isNaN(zoned) && new Date(asUtc).toISOString().startsWith(`${day}T${clock}`);
   if (!exists || (zone !== undefined && date === undefined))
-    throw new RangeError(`${word} is not a time. Write 14:05, 2030-01-31T14:05, 2030-01-31T14:05Z, 10m or latest`);
+    throw new RangeError(
+      `${word} is not a time. Write 14:05, 2030-01-31T14:05, 2030-01-31T14:05Z, 10m or latest`,
+    );
   if (zone !== undefined) return zoned;
   const moment = localMoment(word, asUtc);
   // The operator may be in another zone than this machine, so yesterday would be a guess.
@@ -38,7 +41,9 @@ export function momentOf(text: string, now = Date.now()): number {
 /** @param asUtc the moment at which clocks in UTC show the given date and time */
 function localMoment(word: string, asUtc: number): number {
   const offsets = new Set([offsetAt(asUtc - DAY_MS), offsetAt(asUtc + DAY_MS)]);
-  const moments = [...offsets].map((offset) => asUtc - offset).filter((each) => each + offsetAt(each) === asUtc);
+  const moments = [...offsets]
+    .map((offset) => asUtc - offset)
+    .filter((each) => each + offsetAt(each) === asUtc);
   if (moments.length === 1) return moments[0]!;
   throw new RangeError(
     moments.length === 0

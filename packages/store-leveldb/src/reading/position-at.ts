@@ -21,21 +21,29 @@ export type Finding =
  */
 export async function positionAt(files: HistoryFiles, moment: number): Promise<Finding> {
   const setBacks = await files.chunks(({ follows, firstTime }) => firstTime < timeOf(follows));
-  const repeated = setBacks.find(({ follows, firstTime }) => firstTime <= moment && moment <= timeOf(follows));
+  const repeated = setBacks.find(
+    ({ follows, firstTime }) => firstTime <= moment && moment <= timeOf(follows),
+  );
   if (repeated !== undefined) {
     const [from, to] = [timeOf(repeated.follows), repeated.firstTime].map(momentText);
-    return { kind: 'unknown', why: `its time was set back from ${from} to ${to}, so the times between occur twice` };
+    return {
+      kind: 'unknown',
+      why: `its time was set back from ${from} to ${to}, so the times between occur twice`,
+    };
   }
   // What came before the time was set back has higher times than the commits that followed it.
   const isOutdated = (chunk: Range): boolean =>
     setBacks.some(
       ({ follows }) =>
-        timeOf(follows) < moment && countOf(chunk.position) <= countOf(follows) && chunk.lastTime <= timeOf(follows),
+        timeOf(follows) < moment &&
+        countOf(chunk.position) <= countOf(follows) &&
+        chunk.lastTime <= timeOf(follows),
     );
   const near = await chunksAround(files, moment, isOutdated);
   const commits: Omit<LoggedCommit, 'text'>[] = [];
   for (const chunk of near)
-    for (const { follows, position, time } of await files.commits(chunk)) commits.push({ follows, position, time });
+    for (const { follows, position, time } of await files.commits(chunk))
+      commits.push({ follows, position, time });
   commits.sort((a, b) => a.time - b.time || countOf(a.position) - countOf(b.position));
   const last = commits.findLast(({ time }) => time <= moment);
   const later = commits.filter(({ time }) => time > moment);
@@ -45,7 +53,9 @@ export async function positionAt(files: HistoryFiles, moment: number): Promise<F
   }
   const { position, time } = last;
   if (later.some(({ follows }) => follows === position)) return { kind: 'held', position };
-  const damaged = files.lost.find((chunk) => chunk.lastTime >= time && countOf(chunk.position) > countOf(position));
+  const damaged = files.lost.find(
+    (chunk) => chunk.lastTime >= time && countOf(chunk.position) > countOf(position),
+  );
   const next = later[0]?.time ?? (moment === LATEST ? undefined : damaged?.lastTime);
   if (next === undefined) return { kind: 'ended', position, time };
   // The moment of a commit is the end of a gap that the operator can ask for.

@@ -41,13 +41,16 @@ export class ArchiveReader {
 
   static async open({ folder, runDir, engine, remark }: ReaderOptions): Promise<ArchiveReader> {
     if (folder === undefined) return ArchiveReader.of(await askNode(runDir(), engine), remark);
-    if (!(await stat(folder).catch(unreadable)).isDirectory()) throw new RangeError(`${folder} is not a folder`);
+    if (!(await stat(folder).catch(unreadable)).isDirectory())
+      throw new RangeError(`${folder} is not a folder`);
     return new ArchiveReader(folder, await historiesIn(folder, remark), undefined);
   }
 
   static async of(node: ArchiveAnswer, remark: (text: string) => void): Promise<ArchiveReader> {
     if (node.folder === undefined)
-      throw new RangeError('this node keeps no archive, because it has no state folder or store.keep_hours is 0');
+      throw new RangeError(
+        'this node keeps no archive, because it has no state folder or store.keep_hours is 0',
+      );
     return new ArchiveReader(node.folder, await historiesIn(node.folder, remark), node);
   }
 
@@ -81,7 +84,8 @@ export class ArchiveReader {
     try {
       const files = await this.present(engine);
       const finding = await withUsable(() => positionAt(files, LATEST));
-      const position = this.node === undefined ? 'position' in finding && finding.position : this.tipOf(files);
+      const position =
+        this.node === undefined ? 'position' in finding && finding.position : this.tipOf(files);
       if (!position) throw new RangeError(`the archive has no log of ${engine}, which may have no tables`);
       yield* textsSince(files, position, since);
     } catch (error) {
@@ -93,7 +97,8 @@ export class ArchiveReader {
     const histories = this.histories.filter((files) => files.engine === engine);
     if (histories.length > 0) return histories;
     const { node, engines } = this;
-    if (node?.excluded.includes(engine)) throw new RangeError(`${engine} is not archived, because of store.exclude`);
+    if (node?.excluded.includes(engine))
+      throw new RangeError(`${engine} is not archived, because of store.exclude`);
     const problem = node?.engines[engine]?.problem;
     const others = engines.length > 0 ? `only ${engines.join(', ')}` : 'nor any other';
     throw new RangeError(
@@ -119,7 +124,9 @@ export class ArchiveReader {
   private tipOf({ engine, history }: HistoryFiles): string | undefined {
     const own = this.node?.engines[engine];
     if (own === undefined && this.node !== undefined)
-      throw new RangeError(`this node no longer archives ${engine}. To read what it has, add --archive ${this.folder}`);
+      throw new RangeError(
+        `this node no longer archives ${engine}. To read what it has, add --archive ${this.folder}`,
+      );
     return own?.history === history ? own.position : undefined;
   }
 
@@ -130,7 +137,11 @@ export class ArchiveReader {
   ): Promise<readonly [HistoryFiles, string] | undefined> {
     const { engine } = found[0]![0];
     const latest = found.reduce((time, [, each]) => Math.max(time, each.kind === 'ended' ? each.time : 0), 0);
-    if (moment !== LATEST && moment > Math.max(Date.now(), latest) && !found.some(([, { kind }]) => kind === 'held'))
+    if (
+      moment !== LATEST &&
+      moment > Math.max(Date.now(), latest) &&
+      !found.some(([, { kind }]) => kind === 'held')
+    )
       throw new RangeError(`${momentText(moment)} is in the future`);
     const held: [HistoryFiles, string][] = [];
     for (const [files, finding] of found) {
@@ -141,7 +152,8 @@ export class ArchiveReader {
     if (held.length === 1) return held[0];
     const findings = found.map(([, finding]) => finding);
     const unknown = findings.find((each) => each.kind === 'unknown');
-    if (unknown !== undefined) throw new RangeError(`the state of ${engine} is unknown, because ${unknown.why}`);
+    if (unknown !== undefined)
+      throw new RangeError(`the state of ${engine} is unknown, because ${unknown.why}`);
     const next = Math.min(...findings.map((each) => (each.kind === 'later' ? each.time : Infinity)));
     if (latest === 0) {
       const isNew = ([{ history }, each]: Found): boolean =>
@@ -150,11 +162,15 @@ export class ArchiveReader {
       throw new RangeError(`the archive of ${engine} begins at ${momentText(next)}`);
     }
     if (next < Infinity)
-      throw new RangeError(`the archive of ${engine} has a gap from ${momentText(latest)} to ${momentText(next)}`);
+      throw new RangeError(
+        `the archive of ${engine} has a gap from ${momentText(latest)} to ${momentText(next)}`,
+      );
     if (this.node !== undefined && !Object.hasOwn(this.node.engines, engine)) return undefined;
     const problem = this.node?.engines[engine]?.problem;
     const end = `the archive of ${engine} ends at ${momentText(latest)}`;
-    throw new RangeError(problem === undefined ? `${end}. Give that time, or "latest"` : `${end}, and ${problem}`);
+    throw new RangeError(
+      problem === undefined ? `${end}. Give that time, or "latest"` : `${end}, and ${problem}`,
+    );
   }
 
   /** Whether the last state of a history is known to have lasted until the moment. */
@@ -190,7 +206,8 @@ export class ArchiveReader {
   private async refuseAfterLoss(own: HistoryFiles): Promise<void> {
     const all = this.historiesOf(own.engine);
     // A single node without a quorum provider always calls its present history `1-0`.
-    const foundingOf = ({ history }: HistoryFiles): number => (history === '1-0' ? Infinity : parseInt(history, 10));
+    const foundingOf = ({ history }: HistoryFiles): number =>
+      history === '1-0' ? Infinity : parseInt(history, 10);
     if (all.some((other) => foundingOf(other) < foundingOf(own))) throw await this.severalHistories(all);
   }
 
@@ -205,7 +222,8 @@ export class ArchiveReader {
     );
     const backups = all.flat().sort((a, b) => a.base.time - b.base.time);
     const last = backups.findLast(({ base }) => base.time <= moment);
-    if (last !== undefined) return { records: await last.files.records(last.base), time: last.base.time, isExact: false };
+    if (last !== undefined)
+      return { records: await last.files.records(last.base), time: last.base.time, isExact: false };
     if (found.every(([{ history }]) => parseInt(history, 10) > moment)) return undefined;
     const first = backups[0] && `its first one is from ${momentText(backups[0].base.time)}`;
     throw new RangeError(`the archive of ${engine} has only backups, and ${first ?? 'none is usable'}`);
@@ -235,7 +253,9 @@ async function historiesIn(folder: string, remark: (text: string) => void): Prom
   const folders = await foldersIn(folder).catch(unreadable);
   const firsts = new Map(folders.map((each) => [`${each.engine}/${each.history}`, each]));
   return Array.from(firsts.values(), ({ engine, history }) => {
-    const paths = folders.filter((each) => each.engine === engine && each.history === history).map(({ path }) => path);
+    const paths = folders
+      .filter((each) => each.engine === engine && each.history === history)
+      .map(({ path }) => path);
     return new HistoryFiles(engine, history, paths, remark);
   });
 }

@@ -16,7 +16,9 @@ export async function recordsAt(files: HistoryFiles, position: string): Promise<
   const bases = (await files.bases()).filter((base) => countOf(base.position) <= count);
   // The last backup nearly always leads there, and then the chunks before it need no memory.
   for (const least of new Set([countOf(bases.at(-1)?.position ?? '0'), 0])) {
-    const chunks = await files.chunks((each) => countOf(each.position) > least && countOf(each.follows) < count);
+    const chunks = await files.chunks(
+      (each) => countOf(each.position) > least && countOf(each.follows) < count,
+    );
     const found = pathTo({ chunks, bases }, position);
     if (found === undefined) continue;
     const records = await files.records(found.base);

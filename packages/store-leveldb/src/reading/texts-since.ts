@@ -57,7 +57,8 @@ function stepsTo(chunks: readonly Chunk[], target: string, since: number, done: 
     let before: Chunk | undefined;
     for (const each of chunks) {
       const isEarlier = countOf(each.position) < countOf(position) && each.lastTime <= timeOf(position);
-      const lead = each.lastTime - (before?.lastTime ?? 0) || countOf(each.position) - countOf(before?.position ?? '0');
+      const lead =
+        each.lastTime - (before?.lastTime ?? 0) || countOf(each.position) - countOf(before?.position ?? '0');
       if (isEarlier && lead > 0) before = each;
     }
     steps.push({ from: before?.lastTime, to: timeOf(position) });

@@ -19,7 +19,8 @@ export async function upgradeRows(
   for (const [id, all] of rowEdits) {
     const texts = upgraded.get(tableOf(id)) ?? new Map<string, string>();
     upgraded.set(tableOf(id), texts);
-    for (const { was, is } of all) for (const text of [was, is]) if (text !== undefined) texts.set(text, text);
+    for (const { was, is } of all)
+      for (const text of [was, is]) if (text !== undefined) texts.set(text, text);
   }
   for (const [table, texts] of upgraded)
     for (const batch of batchesOf([...texts.keys()])) {
@@ -29,7 +30,8 @@ export async function upgradeRows(
     }
   for (const [id, all] of rowEdits) {
     const texts = upgraded.get(tableOf(id))!;
-    for (const edit of all) [edit.was, edit.is] = [edit.was && texts.get(edit.was), edit.is && texts.get(edit.is)];
+    for (const edit of all)
+      [edit.was, edit.is] = [edit.was && texts.get(edit.was), edit.is && texts.get(edit.is)];
   }
 }
 
@@ -52,6 +54,7 @@ export function undoOf(reversals: readonly Pick<Reversal, 'id' | 'was' | 'is' | 
   const timers: [number, UndoneTimer | null][] = [];
   for (const { id, was, is } of reversals)
     if (!isRow(id)) timers.push([Number(id.slice(1)), JSON.parse(is ?? 'null') as UndoneTimer | null]);
-    else rows.push(is === undefined ? [id, rowDigest(was)] : [id, rowDigest(was), storedRow(is), shapeOf(is)]);
+    else
+      rows.push(is === undefined ? [id, rowDigest(was)] : [id, rowDigest(was), storedRow(is), shapeOf(is)]);
   return { rows, timers, undoes: [...new Set(reversals.flatMap(({ undoes }) => undoes ?? []))] };
 }
