@@ -85,7 +85,7 @@ describe('The reader of an archive', () => {
     assert.deepEqual([await at(LATEST), await at(400, own)], [await at(300), await at(300)]);
     assert.equal(await at(99), undefined);
     await assert.rejects(at(400), literally('ends at ', 300));
-    await assert.rejects(at(Date.now() + 3_600_000, own), /is in the future/);
+    await assert.rejects(at(Date.parse('2999-01-01'), own), /is in the future/);
     await assert.rejects(at(400, { ...own, position: '4.350' }), /ends at/);
   });
 
@@ -95,6 +95,8 @@ describe('The reader of an archive', () => {
     for (const read of [() => at(300, own), () => at(LATEST, own), () => since(0, own)])
       await assert.rejects(read, /this node has no quorum/);
     assert.deepEqual(await at(150, own), [100]);
+    await (await founded(1, '90-1', 'busy')).chunk(commitsAfter(NO_POSITION, 100, 400));
+    await assert.rejects(at(300, { problem: 'it is loading' }), /it is loading/);
   });
 
   it('names the ends of a gap, until another node fills it', async () => {

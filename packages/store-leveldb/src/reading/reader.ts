@@ -182,7 +182,7 @@ export class ArchiveReader {
   ): Promise<boolean> {
     if (moment === time) return true;
     const own = this.node?.engines[files.engine];
-    if (this.node !== undefined && own === undefined) return false;
+    if (this.node !== undefined && own?.history === undefined) return false;
     if (own?.history === files.history) {
       if (moment === LATEST) await this.refuseAfterLoss(files);
       return own.problem === undefined && countOf(position) >= countOf(own.position ?? NO_POSITION);
