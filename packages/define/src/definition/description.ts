@@ -7,18 +7,19 @@ import { types } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { arktype } from './libraries/arktype.js';
 import { jsonSchemaReader } from './libraries/json-schema.js';
-import type { Level, Reader } from './libraries/reader.js';
+import type { Reader } from './libraries/reader.js';
 import { valibot } from './libraries/valibot.js';
 import { zod } from './libraries/zod.js';
 import { zod3 } from './libraries/zod3.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
-import { isPlainObject } from './structure.js';
+import { isPlainObject, type Part, type Rules } from './structure.js';
 import { checkOf } from './value-check.js';
 
 /** A function may build a recursive schema anew at each level. Beyond these limits, its parts count as hidden. */
 const MAX_DEPTH = 100;
 const MAX_PARTS = 10_000;
+const DAY_MS = 86_400_000;
 const READERS: Readonly<Record<string, readonly Reader<object>[]>> = {
   zod: [zod, zod3],
   valibot: [valibot],
@@ -26,15 +27,6 @@ const READERS: Readonly<Record<string, readonly Reader<object>[]>> = {
 };
 /** A bound function shows no source, and the libraries keep the form of `normalize` in a closure. */
 const HIDING_SOURCE = /^function \(\) \{ \[native code\]|\.normalize\([\w$]+\)/;
-
-/** Text that is equal in each process that runs the same code, around the parts that it refers to. */
-export type Rules = string | Part | readonly Rules[] | ReadonlySet<Rules>;
-
-/** A node of a description. The parts of a recursive schema form a cycle. */
-export interface Part extends Level<Part> {
-  readonly rules: Rules;
-  readonly check: (value: unknown) => unknown;
-}
 
 export interface Description {
   readonly root: Part;
@@ -50,7 +42,9 @@ export function describeSchema(schema: ArgumentSchema): Description {
   const reader = Object.hasOwn(READERS, vendor) && READERS[vendor]!.find((each) => each.isNode(schema));
   if (reader) return describe(schema, reader);
   const convert = (): object => jsonSchemaOf(schema);
-  return { ...describe(...jsonSchemaReader(convert(), convert)), hidesRules: true };
+  // Another library may write a JSON Schema that ajv refuses.
+  const described = attempt(() => describe(...jsonSchemaReader(convert(), convert)));
+  return { ...(described ?? describeSchema(true)), hidesRules: true };
 }
 
 function describe<Node extends object>(root: Node, reader: Reader<Node>): Description {
@@ -108,7 +102,9 @@ function textOf(value: object): string | undefined {
   if (typeof value === 'function') return Function.prototype.toString.call(value);
   if (types.isRegExp(value)) return String(value);
   if (!types.isDate(value)) return undefined;
-  // A bound such as `max(new Date())` is another one at each start.
-  const isStart = value.getTime() >= Date.now() - process.uptime() * 1000 && value.getTime() <= Date.now();
-  return isStart ? undefined : `Date ${value.getTime()}`;
+  // A bound such as "18 years ago" differs at each start, so that the members would never agree on a digest. It has the
+  // milliseconds of that start, whereas a fixed bound is the first or the last millisecond of a second.
+  const time = value.getTime();
+  const isFixed = Math.abs(time) < DAY_MS || time % 1000 === 0 || (time + 1) % 1000 === 0;
+  return isFixed ? `Date ${time}` : undefined;
 }
