@@ -5,6 +5,7 @@ const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
   ...[
     'side-by-side',
+    'archive',
     'bulk',
     'busy-host',
     'conditions',

@@ -29,7 +29,13 @@ export function storeEngineOf({ folder, keys = {}, rows }: Source = {}): StoreEn
     get: (key) => (key in keys ? value.string(keys[key]!) : undefined),
     keys: (prefix = '') => Object.keys(keys).filter((key) => key.startsWith(prefix)),
   };
-  return new StoreEngine(stores, database as Database, { nodeId: 1 } as Cluster, {} as Stability, {} as Archive);
+  return new StoreEngine(
+    stores,
+    database as Database,
+    { nodeId: 1 } as Cluster,
+    {} as Stability,
+    {} as Archive,
+  );
 }
 
 /** Serves that engine to real clients. */

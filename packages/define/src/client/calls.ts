@@ -68,7 +68,7 @@ export interface CallOptions<U = Identity> {
    */
   readonly trace?: TraceContext | (() => TraceContext | undefined) | undefined;
   /**
-   * The name of the operator on whose behalf a gateway makes the call, which is passed to call hooks. The name consists
+   * The name of the operator on whose behalf a gateway makes the call, which is passed to hooks. The name consists
    * of 1 to 100 printable ASCII characters and contains no spaces.
    */
   readonly operator?: string | undefined;

@@ -22,14 +22,20 @@ export async function answerReader(archive: Archive, only: string): Promise<Arch
   const deadline = began + ARCHIVE_WAIT_MS - 1000;
   const names = archive.archived.filter((name) => only === '' || name === only);
   const problems = await Promise.all(
-    names.map((name) => (hasPassed ? problemOf(archive, name, deadline) : Promise.resolve('this node has no quorum'))),
+    names.map((name) =>
+      hasPassed ? problemOf(archive, name, deadline) : Promise.resolve('this node has no quorum'),
+    ),
   );
   const engines: Record<string, ArchivedEngine> = {};
   names.forEach((name, at) => {
     const [own, problem] = [archive.engines.get(name), problems[at]];
     const [history, position] = [own?.folder.history, own?.log.writtenPosition];
     if (history !== undefined || problem !== undefined)
-      engines[name] = { ...(history && { history }), ...(position && { position }), ...(problem && { problem }) };
+      engines[name] = {
+        ...(history && { history }),
+        ...(position && { position }),
+        ...(problem && { problem }),
+      };
   });
   return { folder: folder!, engines, excluded };
 }

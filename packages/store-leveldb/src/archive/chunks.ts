@@ -110,7 +110,8 @@ export function splitChunks(bytes: Buffer, file: string, offset: number): Chunk[
   const chunks: Chunk[] = [];
   for (let at = 0; at < bytes.length;) {
     const chunk = chunkAt(bytes.subarray(at), file, offset + at);
-    if (chunk === undefined || bodyOf(bytes.subarray(at, (at += chunk.bytes))) === undefined) return undefined;
+    if (chunk === undefined || bodyOf(bytes.subarray(at, (at += chunk.bytes))) === undefined)
+      return undefined;
     chunks.push(chunk);
   }
   return chunks;

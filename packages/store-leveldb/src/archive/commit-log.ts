@@ -86,7 +86,9 @@ export class CommitLog {
     if (!continues || chunk?.isClosed !== false || chunk.generation !== generation) {
       // Times never fall within a chunk, so a commit that shifts the time backwards stays alone.
       const isClosed = timeOf(commit.position) < timeOf(commit.follows);
-      this.unwritten.push((chunk = { commits: [], since: performance.now(), generation, chars: 0, isClosed }));
+      this.unwritten.push(
+        (chunk = { commits: [], since: performance.now(), generation, chars: 0, isClosed }),
+      );
     }
     const chars = commit.text.length + COMMIT_OVERHEAD_CHARS;
     chunk.commits.push(commit);

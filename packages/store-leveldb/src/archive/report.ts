@@ -23,13 +23,13 @@ export function report(database: Database, state: ArchiveState): void {
   const keys = new Map<string, DatabaseValue>();
   if (state.since.size > 0) {
     keys.set(`${KEYS}folder`, value.string(folder));
-    keys.set(`${KEYS}bytes`, value.double(state.bytes));
-    keys.set(`${KEYS}limited`, value.double(Number(state.isLimited)));
+    keys.set(`${KEYS}bytes`, value.u64(BigInt(state.bytes)));
+    keys.set(`${KEYS}limited`, value.u8(Number(state.isLimited)));
     // A commit normally waits for up to a second.
-    keys.set(`${KEYS}lag_seconds`, value.double(Math.floor(lagMs / 1000)));
+    keys.set(`${KEYS}lag_seconds`, value.u32(Math.floor(lagMs / 1000)));
   }
   for (const [engine, since] of state.since)
-    if (since !== undefined) keys.set(`${KEYS}since.${engine}`, value.double(since));
+    if (since !== undefined) keys.set(`${KEYS}since.${engine}`, value.u64(BigInt(since)));
   for (const key of database.keys(KEYS)) if (!keys.has(key)) database.delete(key);
   for (const [key, each] of keys) database.set(key, each);
 

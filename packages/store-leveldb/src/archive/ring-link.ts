@@ -38,7 +38,12 @@ export interface Ring {
   fetch(of: History, position: string, after: number): Promise<{ bytes: Buffer; first: Chunk } | undefined>;
 }
 
-export type PartSource = (of: History, position: string, after: number, skip: number) => Promise<Part | undefined>;
+export type PartSource = (
+  of: History,
+  position: string,
+  after: number,
+  skip: number,
+) => Promise<Part | undefined>;
 
 /** Sends and receives the archive's messages. It asks for one part at a time, so that writes hardly wait. */
 export class RingLink implements Ring {
@@ -83,7 +88,8 @@ export class RingLink implements Ring {
 
   barrierDelivered(message: Uint8Array, from: NodeId): void {
     const request = Number(Buffer.from(message).toString());
-    if (from === this.cluster.nodeId) this.stability.reached((stable) => this.barriers.get(request)?.(stable));
+    if (from === this.cluster.nodeId)
+      this.stability.reached((stable) => this.barriers.get(request)?.(stable));
   }
 
   wantDelivered(message: Uint8Array, from: NodeId): void {
@@ -106,7 +112,12 @@ export class RingLink implements Ring {
       this.parts.get(request!)?.({ bytes: Buffer.from(message.subarray(end + 1)), total: total! });
   }
 
-  private async download(peer: NodeId, of: History, position: string, after: number): Promise<Buffer | undefined> {
+  private async download(
+    peer: NodeId,
+    of: History,
+    position: string,
+    after: number,
+  ): Promise<Buffer | undefined> {
     const parts: Buffer[] = [];
     for (let skip = 0; ;) {
       const wanted: Wanted = [++this.requests, peer, of.engine, of.history, position, after, skip];

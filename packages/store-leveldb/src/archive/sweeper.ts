@@ -73,7 +73,9 @@ export class Sweeper {
   private async evict(folders: readonly ListedFolder[], excess: number): Promise<boolean> {
     const evicted: ArchivedFile[] = [];
     // Only the state folder belongs to this node so entirely that it may delete another history there.
-    const own = folders.filter(({ standing }) => this.isInStateFolder || ['live', 'retired'].includes(standing));
+    const own = folders.filter(
+      ({ standing }) => this.isInStateFolder || ['live', 'retired'].includes(standing),
+    );
     for (const file of excess > 0 ? evictionOrder(own) : []) {
       if (excess <= 0) break;
       evicted.push(file);
@@ -123,5 +125,6 @@ async function filesOf(folder: NodeFolder): Promise<ArchivedFile[]> {
 
 /** Removes a node's folder, and those of its history and its engine, as far as they are empty. */
 async function prune({ path }: NodeFolder): Promise<void> {
-  for (const folder of [path, dirname(path), dirname(dirname(path))]) await rmdir(folder).catch(() => undefined);
+  for (const folder of [path, dirname(path), dirname(dirname(path))])
+    await rmdir(folder).catch(() => undefined);
 }

@@ -59,7 +59,13 @@ export class CallQueue {
     return this.queue.size === 0;
   }
 
-  add(client: Client, session: Session, batch: CallBatch, arrived: number, contexts?: readonly string[]): void {
+  add(
+    client: Client,
+    session: Session,
+    batch: CallBatch,
+    arrived: number,
+    contexts?: readonly string[],
+  ): void {
     const { firstCall: first, oldestPending } = batch;
     const lines = callsIn(batch.lines);
     if (this.chars > MAX_QUEUED_CHARS) {
