@@ -195,7 +195,9 @@ class EntryTransfer<T> implements Synchroniser {
   }
 
   get history(): string {
-    return historyName(this.epochs.node.version?.id);
+    const { decision, node } = this.epochs;
+    // A node that receives a state handles the queued messages before it adopts that state's version.
+    return historyName((this.held === undefined ? node.version : decision?.version)?.id);
   }
 
   /** @throws TypeError for a state without keys */
