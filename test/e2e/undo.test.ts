@@ -113,7 +113,7 @@ describe('The archive of real nodes', function () {
       assert.equal(await client.call('sum'), 5000);
       assert.ok(acknowledged - ((await client.call('last')) as number) <= 5000);
 
-      writeFileSync(join(deployment.folder, 'new.jsonl'), '{"key":"new","row":{"total":1}}\n');
+      writeFileSync(join(deployment.folder, 'new.jsonl'), '{"key":500,"row":{"total":1}}\n');
       const imported = await shell(deployment, `coterie import ${NAME} orders new.jsonl`);
       const [, undo] = /\nTo undo this: (.*)\n$/.exec(imported) ?? assert.fail(imported);
       assert.match(await shell(deployment, `${undo} --yes`), /^0: [^]*Put back 1 row/);
@@ -149,7 +149,7 @@ describe('The archive of real nodes', function () {
       assert.equal(await old.call('sum'), 40);
 
       await deployment.kill(2, 3);
-      await deployment.status(1, /no quorum/i);
+      await deployment.status(1, /Not quorate/);
       await says('coterie quorum expected 1 && coterie force --yes', /^0: /);
       await says(`coterie undo ${NAME} --since ${since} --yes`, /^0: [^]*Put back 1 row/);
       assert.equal(await deployment.client(1).call('sum'), 50);
