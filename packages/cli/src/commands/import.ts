@@ -1,6 +1,7 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import type { LoadCounts } from '@coterie/sdk/define';
+import { beginUndoable } from '../archive/undo-hint.js';
 import { CellMeanings } from '../data/cell-meanings.js';
 import { STANDARD_STREAM, openInput } from '../data/files.js';
 import { ANY_KEY_FLAG, KindCheck, warning } from '../data/kind-check.js';
@@ -74,10 +75,12 @@ export default class Import extends DaemonCommand {
     const namedTypes = namedTypesOf(flags.type ?? []);
     const meanings = new CellMeanings(flags.treat);
     await using input = await openInput(file);
+    let undoHint: string | undefined;
     const { counts, growthBytes } = await administering(engine, runDir, async (admin) => {
       // A wrong table or user is reported even for an empty file.
       await admin.tryLoad(table, []);
       const kinds = await inspecting(engine, runDir, (inspector) => KindCheck.of(inspector, admin, table));
+      if (!flags['dry-run']) undoHint = await beginUndoable(admin, engine, runDir, flags);
       return importFile(admin, { engine, table, input, kinds, namedTypes, meanings, flags, warn: warning });
     });
     const { added, replaced, unchanged, kept, unknownFields } = counts;
@@ -94,6 +97,7 @@ export default class Import extends DaemonCommand {
     if (kept > 0) this.log(`Different in the table, and kept: ${kept}. --replace overwrites them.`);
     if ('missing' in counts && counts.missing > 0)
       this.log(`Not in the table, and skipped: ${counts.missing}. --merge adds no rows.`);
+    if (undoHint !== undefined && added + replaced > 0) this.log(undoHint);
     return counts;
   }
 }
