@@ -289,6 +289,8 @@ describe('The clients, called from JavaScript', function () {
         (x) => c.data[method]('rows', ['key'], [], x),
       ],
     ]),
+    ['data.planUndo', 'isChosen', NO_FUNCTION, (x) => c.data.planUndo([] as never, x)],
+    ['data.undo', 'reversals', NO_TEXT, (x) => c.data.undo(x)],
     ['data.run', /no such internal command|in the field command/, NO_TEXT, (x) => c.data.run(x)],
     ...(['load', 'tryLoad'] as const).flatMap((method): typeof refused => [
       [`data.${method}`, 'rows', NO_TEXT, (x) => c.data[method]('rows', x)],
