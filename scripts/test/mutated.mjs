@@ -440,8 +440,20 @@ export const MUTATED = {
   'packages/define/src/handlers/foreign-fields.ts': ['unknown-fields', 'row-fit'],
   'packages/define/src/definition/absent-fields.ts': ['partial-rows'],
   'packages/define/src/ring/tables/admission.ts': ['admission', 'removed-fields'],
-  'packages/define/src/ring/tables/scan-changes.ts': ['scans', 'admission', 'removed-fields', 'lasting-defaults', 'repeated-checks'],
-  'packages/define/src/ring/tables/scan-pass.ts': ['scans', 'admission', 'removed-fields', 'lasting-defaults', 'repeated-checks'],
+  'packages/define/src/ring/tables/scan-changes.ts': [
+    'scans',
+    'admission',
+    'removed-fields',
+    'lasting-defaults',
+    'repeated-checks',
+  ],
+  'packages/define/src/ring/tables/scan-pass.ts': [
+    'scans',
+    'admission',
+    'removed-fields',
+    'lasting-defaults',
+    'repeated-checks',
+  ],
   // Bulk repairs, imports, exports and SQL
   'packages/define/src/ring/repair/amendments.ts': ['amendments.long'],
   'packages/cli/src/data/text-values.ts': ['text-values'],

@@ -16,10 +16,7 @@ describe('A query over HTTP', () => {
   const auth = { id: 'ada' };
 
   /** Returns the calls of the client for queries, which is linearizable unless a call says otherwise. */
-  async function callsOf(
-    options: CallOptions,
-    { isFull = true, isCurrent = true },
-  ): Promise<unknown[]> {
+  async function callsOf(options: CallOptions, { isFull = true, isCurrent = true }): Promise<unknown[]> {
     const calls: unknown[] = [];
     const engine = served('/nonexistent');
     for (let turn = isFull ? 0 : 1; turn < USER_WINDOWS.queries; turn++)
@@ -53,8 +50,8 @@ describe('A query over HTTP', () => {
     const calls: unknown[] = [];
     const engine = served('/nonexistent');
     mock.method(engine.queries, 'call', async (_name: string, _args: unknown, options: object) =>
-        calls.push(options),
-      );
+      calls.push(options),
+    );
     await Promise.all([engine.ping(), engine.ping()]);
     await engine.ping();
     await engine.suspect('size', [], auth);

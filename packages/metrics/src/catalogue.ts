@@ -1,4 +1,5 @@
 import type { PeerStatus } from '@coterie/sdk';
+import { archive } from './archive.js';
 import { compatible } from './compatible.js';
 import { engineCalls, isOfDefinedEngine } from './engine-calls.js';
 import { counter, gauge, histogram, ofEachMatch, ofEachPlugin, type Give, type Metric } from './metric.js';
@@ -345,6 +346,7 @@ export const catalogue: readonly Metric[] = [
     },
   ),
   ...engineCalls,
+  ...archive,
   gauge(
     'coterie_ready',
     [],

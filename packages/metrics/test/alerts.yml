@@ -16,6 +16,11 @@ tests:
         values: 0x20 1x9
       - series: 'coterie_problem{job="shop", instance="a", source="node", kind="slow_ring"}'
         values: _x22 1 1 stale
+      # A young archive reaches back only a little, but has enough space.
+      - series: 'coterie_archive_since_seconds{job="shop", instance="a", engine="shop"}'
+        values: 0x30
+      - series: 'coterie_archive_limited{job="shop", instance="a"}'
+        values: 0x30
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 0x10 4 0x19
       - series: 'coterie_quorum_device_votes{job="shop", instance="a"}'
@@ -136,6 +141,12 @@ tests:
         values: 0x30
       - series: 'coterie_member{job="shop", instance="a", node_id="3", node="c"}'
         values: 0x30
+      - series: 'coterie_problem{job="shop", instance="a", source="store", kind="archive_lag"}'
+        values: 1x30
+      - series: 'coterie_archive_since_seconds{job="shop", instance="a", engine="shop"}'
+        values: 0x30
+      - series: 'coterie_archive_limited{job="shop", instance="a"}'
+        values: 1x30
       - series: 'coterie_clock_error_seconds{job="shop", instance="a", engine="shop", clock="2"}'
         values: -9x30
       - series: 'coterie_engine_held{job="shop", instance="a", engine="cpg"}'
@@ -216,6 +227,8 @@ tests:
           - { labels: '{alertname="SingletonWithoutStandby"}', value: 1 }
           - { labels: '{alertname="ProgramFailing"}', value: 2 }
           - { labels: '{alertname="ClockWrong"}', value: 1 }
+          - { labels: '{alertname="ArchiveLagging"}', value: 1 }
+          - { labels: '{alertname="ArchiveShort"}', value: 1 }
           - { labels: '{alertname="StatusProblem"}', value: 1 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }

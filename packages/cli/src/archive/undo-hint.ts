@@ -1,4 +1,5 @@
 import { printable } from '@coterie/cli-kit';
+import { readKeys } from '@coterie/engine-confdb/internal';
 import type { EngineAdmin } from '@coterie/sdk/define';
 import { askNode } from '@coterie/store-leveldb/internal';
 
@@ -28,7 +29,13 @@ export async function beginUndoable(
 ): Promise<string | undefined> {
   const id = admin.beginCall();
   // A repair must also work on a node without the plugin, or with an earlier release.
-  const answer = await askNode(runDir, engine).catch(() => undefined);
-  const isArchived = answer?.folder !== undefined && Object.hasOwn(answer.engines, engine);
-  return isArchived ? undoCommand(engine, id, flags) : undefined;
+  return (await isArchived(engine, runDir).catch(() => false)) ? undoCommand(engine, id, flags) : undefined;
+}
+
+/** The node's answer waits for the archive's folder, which may hang. So it is asked only if the engine has no backup yet. */
+async function isArchived(engine: string, runDir: string): Promise<boolean> {
+  const key = `runtime.archive.since.${engine}`;
+  if ((await readKeys(runDir, [key])).has(key)) return true;
+  const { folder, engines } = await askNode(runDir, engine);
+  return folder !== undefined && Object.hasOwn(engines, engine);
 }

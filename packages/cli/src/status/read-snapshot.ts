@@ -52,6 +52,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     versions: versions(keys, ring.members),
     plugins: plugins(keys),
     pluginVersions: running,
+    ...archive(keys),
     links: links(keys),
     broken: broken(keys),
     slow: slow(keys),
@@ -133,6 +134,18 @@ function versions(keys: Keys, members: readonly number[]): Record<string, string
       return version === undefined ? [] : [[node, version] as const];
     }),
   );
+}
+
+function archive(keys: Keys): Pick<Snapshot, 'archive'> {
+  const folder = text(keys, 'runtime.archive.folder');
+  if (folder === undefined) return {};
+  const since = positions(keys, 'runtime.archive.since.').flatMap((engine) => {
+    const at = time(keys, `runtime.archive.since.${engine}`);
+    return at === undefined ? [] : [[engine, at] as const];
+  });
+  const bytes = number(keys.get('runtime.archive.bytes')) ?? 0;
+  const limited = number(keys.get('runtime.archive.limited')) === 1;
+  return { archive: { folder, bytes, limited, since: Object.fromEntries(since) } };
 }
 
 function changes(keys: Keys): RingChange[] {

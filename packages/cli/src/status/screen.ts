@@ -12,6 +12,7 @@ const HEIGHT = 23;
 export function screen(now: Snapshot): string[] {
   const lines = [...problems(now), '', ...title(now), ...nodeTable(now)];
   if (now.votes) lines.push('', quorum(now.votes), ...tolerance(now));
+  lines.push(...archive(now));
   const names = now.plugins.map(({ name, version }) => printable(`${name} ${version}`.trim()));
   lines.push('', `${paint.title('Plugins')} ${names.length > 0 ? names.join(', ') : 'not reported'}`);
   return lines.length <= HEIGHT ? lines : lines.filter((line) => line !== '');
@@ -26,6 +27,15 @@ export function problems(now: Snapshot, width = Infinity): string[] {
     ...wrap(`  ${printable(each.hint)}`, width),
   ]);
   return found.length === 0 ? [paint.good('All is well.'), ...lines] : lines;
+}
+
+/** One line must do for all engines, so it names the time from which all of them are complete. */
+function archive({ archive: state }: Snapshot): string[] {
+  if (state === undefined) return [];
+  const since = Object.values(state.since).sort().at(-1);
+  const reach = since === undefined ? 'has no backup yet' : `reaches back to ${since.slice(0, 19)}Z`;
+  const size = `${(state.bytes / 2 ** 20).toFixed(1)} MiB${state.limited ? ', limited by its space' : ''}`;
+  return ['', `${paint.title('Archive')} ${reach} (${size})`];
 }
 
 export function title(

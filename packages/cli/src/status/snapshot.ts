@@ -140,6 +140,16 @@ export interface StateProblem {
 }
 
 /** The state of a node and its ring, as `coterie status --json` prints it. */
+/** This node's archive. */
+export interface ArchiveStatus {
+  readonly folder: string;
+  readonly bytes: number;
+  /** Whether files have been deleted early, for lack of space. */
+  readonly limited: boolean;
+  /** By the name of the engine, the time from which its archive is complete. */
+  readonly since: Readonly<Record<string, string>>;
+}
+
 export interface Snapshot {
   /** The id of this node; undefined without a nodelist. */
   readonly node: number | undefined;
@@ -175,6 +185,8 @@ export interface Snapshot {
    * plugins, and empty for an engine that a program defines itself.
    */
   readonly pluginVersions?: PluginVersions;
+  /** Absent while the node archives no engine with data. */
+  readonly archive?: ArchiveStatus;
   readonly links: readonly LinkStatus[];
   /** Broken connections between any two nodes, as far as the members of the ring have noticed them. */
   readonly broken: readonly BrokenConnection[];

@@ -48,15 +48,13 @@ export async function historiesOf(
       const add = (id: string, was: string | undefined, is: string | undefined): void => {
         if (isOne && !edits.has(id)) edits.set(detached(id), []);
         // A slice would keep its whole chunk of the log in memory.
-        edits
-          .get(id)
-          ?.push({
-            call: (call ??= callOf(change)),
-            isChosen: isOne,
-            was: was && detached(was),
-            is: is && detached(is),
-            undoes,
-          });
+        edits.get(id)?.push({
+          call: (call ??= callOf(change)),
+          isChosen: isOne,
+          was: was && detached(was),
+          is: is && detached(is),
+          undoes,
+        });
       };
       for (const { id, table, was, is } of change.writes)
         if (table !== undefined && !except.includes(table)) add(id, was, is);

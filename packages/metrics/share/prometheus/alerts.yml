@@ -259,12 +259,31 @@ groups:
           summary: 'The clock "{{ $labels.clock }}" of cluster {{ $labels.job }} is wrong by {{ $value }} s.'
           description: '"coterie status" says what to do.'
 
+      - alert: ArchiveLagging
+        expr: coterie_problem{source="store", kind="archive_lag"} == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} cannot write its archive.'
+          description: 'Writes continue, but this node could not take them back. "coterie status" says why.'
+
+      - alert: ArchiveShort
+        expr: time() - coterie_archive_since_seconds < 3600 and on (job, instance) coterie_archive_limited == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The archive of the engine {{ $labels.engine }} on {{ $labels.instance }} reaches back less than an hour.'
+          description: 'It lacks space. Set store.archive to a folder on a larger volume.'
+
       # This rule raises every problem that no rule above raises, including the problems of your own plugins.
       - alert: StatusProblem
         expr: |
           coterie_problem{kind!~"full|stranded|listener"} == 1
             unless coterie_problem{source="sam", kind=~"singleton_down|singleton_conflict|no_standby"}
             unless coterie_problem{source="web", kind=~"limit_(sessions|hits)_.+"}
+            unless coterie_problem{source="store", kind="archive_lag"}
             unless (
               coterie_problem{kind="failing"}
                 and on (job, source) label_replace(coterie_failing_actions > 0, "source", "$1", "engine", "(.+)")
