@@ -172,7 +172,7 @@ describe('many rows of a running service', function () {
         'const end = process.hrtime.bigint() + 1_000_000n; while (process.hrtime.bigint() < end);';
       const team = `team: z.string().refine(() => { ${slowly} return true; }), owner: z.string(),`;
       deployment.start(1, { source: SOURCE.replace('team: z.string(),', team) });
-      await deployment.status(1, /do not fit the new schema/);
+      await deployment.status(1, /(do|did) not fit the new schema/);
       await says(/cam-199/, 'inspect', '--unfit', '--limit', '1000');
       await says(
         /Changed 200 rows\./,

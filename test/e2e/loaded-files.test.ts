@@ -65,7 +65,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
 
   it("are few for import 'coterie', without the built-in modules for the network", () => {
     run('root', '-e', "import('coterie')");
-    check('root', { files: 52, kilobytes: 1480, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
+    check('root', { files: 52, kilobytes: 1540, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
   });
 
   it('are few for the SDK, without defineEngine', () => {
@@ -79,12 +79,12 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
       await member.close();
     })`;
     run('member', '-e', code);
-    check('member', { files: 110, kilobytes: 3250 }, 1);
+    check('member', { files: 110, kilobytes: 3390 }, 1);
   });
 
   it('are bundles for all commands', () => {
     run('help', 'bin/coterie.js', '--help');
-    check('help', { files: 285, kilobytes: 2950, without: /\/node_modules\/@oclif\/core\/lib\// });
+    check('help', { files: 295, kilobytes: 3170, without: /\/node_modules\/@oclif\/core\/lib\// });
   });
 
   it('are few for a daemon, and for coterie status', async () => {
@@ -110,7 +110,7 @@ logging {\nto_stderr: yes\nto_syslog: no\n}\n`,
       daemon.kill();
       await ended;
     }
-    check('daemon', { files: 110, kilobytes: 2700 });
+    check('daemon', { files: 110, kilobytes: 2750 });
     check('status', { files: 50, kilobytes: 1000, without: /^node:(child_process|crypto)$/ });
   });
 });

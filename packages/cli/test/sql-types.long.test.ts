@@ -181,6 +181,29 @@ describe('Times in SQL', () => {
     assert.deepEqual(t.find('unixepoch(due) - unixepoch(sent) = 0'), [0]);
   });
 
+  it('are not made from milliseconds or turned into years without a word', async () => {
+    const { ask, find } = await tableOf([{ ms: 1_896_091_200_000, due: new Date('2030-01-31T12:00Z') }]);
+    assert.throws(
+      () => find("date(ms) = '2030-01-31'"),
+      /days since antiquity.*date\(x \/ 1000, 'unixepoch'\)/,
+    );
+    assert.throws(() => ask('SELECT CAST(due AS timestamp) FROM t'), /into the number of the year/);
+    assert.deepEqual(ask("SELECT date(ms / 1000, 'unixepoch') FROM t").values, ['2030-01-31']);
+    assert.deepEqual(find("CAST(due AS TEXT) LIKE '2030%'"), [0]);
+  });
+
+  it('are treated with the same care if a function has cut them to a day or a month', async () => {
+    const { find } = await tableOf([{ due: new Date('2030-01-31T12:00Z') }]);
+    for (const condition of [
+      "date(due) >= datetime('2030-01-31')",
+      "strftime('%Y-%m', due) >= '2030-01-01'",
+      "date(due) >= '2030-1-5'",
+      'date(due) + 30 > 0',
+    ])
+      assert.throws(() => find(condition), /cannot (compare|calculate)/, condition);
+    assert.deepEqual(find("date(due) >= '2030-01-31' AND strftime('%Y-%m', due) = '2030-01'"), [0]);
+  });
+
   it('come before invalid dates, about which the command warns', async () => {
     const { ask, find } = await tableOf([
       { at: new Date(NaN), n: NaN },

@@ -36,6 +36,28 @@ describe('A default that cannot be stored yet', () => {
     assert.deepEqual(site.stored(0), { cents: 5, currency: 'EUR' });
   });
 
+  it('stops a rollout that would lose it by a rename or by an optional field, until the operator accepts that', () => {
+    for (const fields of [{ currency: z.string().optional() }, { unit: z.string().default('USD') }]) {
+      const site = siteWith(1).stop(2);
+      site.deploy(1, table(pricedIn('EUR')));
+      const node = site.deploy(1, table(Price.extend(fields)));
+      assert.match(node.reason!, /do not fit/);
+      assert.ok(node.accept());
+      assert.deepEqual([node.reason, node.scan!.hasUnfit], [undefined, undefined]);
+    }
+  });
+
+  it('stops no rollout that removes its field, or that follows its storing', () => {
+    const absent = siteWith(1).stop(2);
+    absent.deploy(1, table(pricedIn('EUR')));
+    assert.equal(absent.deploy(1, table(Price.extend({ isPaid: z.boolean().optional() }))).reason, undefined);
+    const stored = siteWith(1).deployAll(table(pricedIn('EUR')));
+    assert.equal(
+      stored.deploy(1, table(Price.extend({ currency: z.string().optional() }))).reason,
+      undefined,
+    );
+  });
+
   it('can still be corrected before all members have the schema', () => {
     const site = siteWith(1);
     site.deploy(1, pending('EUR'));

@@ -53,6 +53,16 @@ describe('A rollout that removes a field and adds another', () => {
       table(z.object({ b: User.optional() })),
       { a: { name: 'Ada' } },
     ],
+    'the values of a record': [
+      table(z.record(z.string(), User.extend({ credit: z.number().optional() }))),
+      table(z.record(z.string(), User.extend({ credits: z.number().optional() }))),
+      { ada: ADA },
+    ],
+    'the values of a Map': [
+      table(z.object({ users: z.map(z.string(), User.extend({ credit: z.number().optional() })) })),
+      table(z.object({ users: z.map(z.string(), User.extend({ credits: z.number().optional() })) })),
+      { users: new Map([['ada', ADA]]) },
+    ],
     'an unrelated migration': [table(Credit), table(Credits, { migrations: [UNRELATED] }), ADA],
   };
   for (const [kind, [before, after, row]] of Object.entries(RENAMES))
@@ -106,6 +116,13 @@ describe('A rollout that removes a field and adds another', () => {
     assert.equal(site.deploy(1, table(Credits)).reason, undefined);
     site.node(3).fill(1, 2, ADA);
     assert.match(site.settle().deploy(2, table(Credits)).reason!, UNFIT);
+  });
+
+  it('stops for a field that only the nodes of an unfinished rollout have had', () => {
+    const site = siteWith(table(User), [], 3);
+    site.deploy(1, table(Credit));
+    site.deploy(2, table(Credit)).fill(0, 1, ADA);
+    assert.match(site.deploy(1, table(Credits)).reason!, UNFIT);
   });
 
   it('does not store an indexed default in place of the value', () => {

@@ -5,6 +5,7 @@ import { ARITHMETIC, mayBeWhole, type Comparison, type Program, type Source } fr
 
 const SUMS = /^(sum|avg|total)$/;
 const DATE_FUNCTIONS = /^(date|time|datetime|julianday|unixepoch|strftime|timediff)$/;
+const EPOCH_MODIFIER = /'(unixepoch|auto|julianday)'/i;
 const DISTANT = 'years before 0 or after 9999';
 
 /**
@@ -25,9 +26,22 @@ export function checkProgram({ columns, comparisons, operations }: Program, sql:
     const orders = name === 'min' || name === 'max' || (name === 'Sort' && /\border\s+by\b/i.test(sql));
     for (const source of operands.flat()) {
       if (source.form === 'huge' && (calculates || orders) && !isTested(source)) throw hugeError(source);
-      if (source.form === 'date' && calculates && !isTested(source))
+      if ((source.form === 'date' || isComputedTime(source)) && calculates && !isTested(source))
         throw usage(
           `cannot calculate with ${source.name}. Convert each date to seconds with unixepoch(), or write datetime(x, '+1 day')`,
+        );
+      if (source.form === 'date' && name === 'ToNumber' && !isTested(source))
+        throw usage(
+          `CAST would turn ${source.name}, into the number of the year, because SQLite has no type for times. Use date(x), datetime(x) or unixepoch(x)`,
+        );
+      if (
+        isEpochNumber(source) &&
+        DATE_FUNCTIONS.test(name) &&
+        !EPOCH_MODIFIER.test(sql) &&
+        !isTested(source)
+      )
+        throw usage(
+          `${name}() would take ${source.name}, for days since antiquity. If they count milliseconds since 1970, write ${name === 'strftime' ? 'strftime(format, ' : `${name}(`}x / 1000, 'unixepoch')`,
         );
       if (isDistant(source) && DATE_FUNCTIONS.test(name))
         warnings.push(`${source.name}, has ${DISTANT}, for which ${name}() returns NULL.`);
@@ -95,15 +109,18 @@ function areAlike(a: Source, b: Source, { operator, affinity, hasInstants }: Com
       ? /^(digits|numeral|text)$/.test(texts[0]!)
       : affinity === 'text' && isEquality && /^(digits|text)$/.test(texts[0]!);
   const [first, second] = forms.map(layoutOf);
-  if (first === undefined || second === undefined)
+  if (first === undefined || second === undefined) {
+    const [time, other] = first === undefined ? [b, a] : [a, b];
+    if (isComputedTime(time) && other.form === 'words' && /^\d/.test(other.constant ?? '')) return false;
     return !forms.includes('date') || forms.includes('digits') || forms.includes('text');
+  }
   if (hasInstants || first === second) return true;
   // A day sorts before each of its times. So midnight is rightly not less than the day, but wrongly greater.
   const isRightAtMidnight = first.length > second.length === (operator === '<');
   return (
     !isEquality &&
     (first.startsWith(second) || second.startsWith(first)) &&
-    (isRightAtMidnight || !forms.includes('date'))
+    (isRightAtMidnight || !(forms.includes('date') || isComputedTime(first.length < second.length ? a : b)))
   );
 }
 
@@ -115,9 +132,18 @@ function adviceFor(a: Source, b: Source): string {
   if (forms.includes('boolean') && times === 0) return 'Write true or false without quotes';
   if (times === 1 && forms.some(isNumber))
     return "If the number counts milliseconds since 1970, convert the time to them, as in unixepoch('2030-01-31') * 1000";
-  if (forms.includes('date')) return "Write a time as '2030-01-31' or '2030-01-31T12:00Z'";
+  if (times === 1) return "Write a time as '2030-01-31' or '2030-01-31T12:00Z'";
   if (forms.includes('bytes')) return "Write bytes as x'00ff', or convert them with hex()";
   return 'Write a number without quotes and a string in single quotes, or convert one side, as in CAST(x AS REAL)';
+}
+
+/** Whether a function such as `date` has returned this text. */
+function isComputedTime({ form, column, constant }: Source): boolean {
+  return layoutOf(form) !== undefined && column === undefined && constant === undefined;
+}
+
+function isEpochNumber({ form, column }: Source): boolean {
+  return column !== undefined && (form === 'integer' || form === 'real');
 }
 
 function isDistant({ form, column }: Source): boolean {

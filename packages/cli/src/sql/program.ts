@@ -38,7 +38,7 @@ export interface Comparison {
 export interface Program {
   readonly columns: Set<Column>;
   readonly comparisons: Comparison[];
-  /** `name` is that of a function in lower case, of an instruction such as `Divide`, or `Sort` for the keys of a sort. */
+  /** `name` is that of a function in lower case, of an instruction such as `Divide`, `ToNumber` for a CAST, or `Sort` for the keys of a sort. */
   readonly operations: { readonly name: string; readonly operands: readonly Value[] }[];
 }
 
@@ -192,6 +192,8 @@ class Tracer {
           this.set(p2 + at, value),
         );
       case 'Cast':
+        if (String.fromCharCode(p2) >= 'C')
+          program.operations.push({ name: 'ToNumber', operands: [this.get(p1)] });
         return this.set(p1, cast(this.get(p1), String.fromCharCode(p2)));
       case 'Affinity':
         return this.values(p1, p2).forEach((value, at) =>

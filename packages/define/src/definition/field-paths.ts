@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { EACH, isPlainObject, type Path } from './structure.js';
 
 /** A text that is equal for equal paths, in the notation of the messages about rows. */
@@ -11,10 +12,16 @@ export function holdersOf(row: unknown, path: Path): Record<string, unknown>[] {
   let parts = [row];
   for (const step of path.slice(0, -1))
     parts = parts.flatMap((part) => {
-      if (step === EACH) return Array.isArray(part) ? (part as unknown[]) : [];
+      if (step === EACH) return itemsOf(part);
       return isPlainObject(part) ? [ownField(part, step)] : [];
     });
   return parts.filter(isPlainObject);
+}
+
+function itemsOf(collection: unknown): unknown[] {
+  if (isPlainObject(collection)) return Object.values(collection);
+  const isIterable = Array.isArray(collection) || types.isSet(collection) || types.isMap(collection);
+  return isIterable ? [...collection.values()] : [];
 }
 
 /** The values at a path, with undefined for each object that lacks the field. */

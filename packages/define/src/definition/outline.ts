@@ -20,10 +20,18 @@ export function outlineOf({ shape, fit }: TableSchema): Outline {
   return { shape, fields: fit?.fields.map((field) => [field.path, needOf(field)]) ?? [] };
 }
 
-/** Pairs each field that has been removed with the fields that have been added to the same object. */
-export function possibleRenames(before: Outline, after: Outline): PossibleRename[] {
+/**
+ * Pairs each field that has been removed with the fields that have been added to the same object.
+ * @param unfinished the schemas of unfinished rollouts, whose nodes may have stored further fields
+ */
+export function possibleRenames(
+  before: Outline,
+  unfinished: readonly Outline[],
+  after: Outline,
+): PossibleRename[] {
   const added = onlyIn(after, before).map(([path]) => path);
-  return onlyIn(before, after).flatMap(([from]) => {
+  const removed = [before, ...unfinished].flatMap((each) => onlyIn(each, after));
+  return [...new Map(removed.map(([path]) => [titleOfPath(path), path])).values()].flatMap((from) => {
     const to = added.filter((path) => parentOf(path) === parentOf(from)).map((path) => `${path.at(-1)}`);
     return to.length > 0 ? { from, to } : [];
   });

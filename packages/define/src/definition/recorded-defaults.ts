@@ -44,6 +44,16 @@ export function defaultsToRecord(
   return [...migrating, ...own];
 }
 
+/** The recorded defaults of the fields to which this code gives none. */
+export function abandonedDefaults(
+  schema: TableSchema,
+  { recordedDefaults = [] }: CatalogTable,
+): RecordedDefault[] {
+  const hasOwn = (recorded: Default): boolean =>
+    schema.fit?.defaults.some(({ path }) => titleOfPath(path) === titleOfPath(recorded.path)) === true;
+  return recordedDefaults.filter((each) => isKept(schema, each) && !hasOwn(each));
+}
+
 function apply(schema: TableSchema, list: readonly RecordedDefault[]): TableSchema {
   const { fit, migrations } = schema;
   const completing = (migration: RowMigration, shape: number): RowMigration => {

@@ -17,14 +17,14 @@ export interface RowFit {
   /** Whether the library hides a rule, so that a change may leave the digest equal. */
   readonly hidesRules: boolean;
   /**
-   * Each declared field of the row, of its nested objects and of the objects in its arrays, parents first. The branches
+   * Each declared field of the row, of its nested objects and of the objects in its collections, parents first. The branches
    * of a union count too. Empty if the fields are unknown.
    */
   readonly fields: readonly DeclaredField[];
 }
 
 export interface DeclaredField {
-  /** The step 0 stands for each item of an array. */
+  /** The step 0 stands for each item of a collection. */
   readonly path: readonly (string | 0)[];
   /** Whether a stored object that declares the field must have it: it is not optional, and has no constant default. */
   readonly isRequired: boolean;

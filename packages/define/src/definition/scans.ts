@@ -50,7 +50,7 @@ export interface Scan extends DerivedIndex {
   unlistedOlder?: number;
   /** The fields in which rows are at fault. Unlike the entries, these cover all unfit rows. */
   faultyFields?: string[];
-  /** These two are present only while the schema is unproven. */
+  /** These two are present only while the schema is unproven. `renames` is present whenever rows may lose values. */
   renames?: PossibleRename[];
   required?: Requirement[];
   /** Absent while the defaults are only added to the rows that are read. */

@@ -2,7 +2,7 @@
 import { prototypeOf } from '../wire/prototype.js';
 import type { Level } from './libraries/reader.js';
 
-/** Stands for each item of an array. */
+/** Stands for each item of an array or a Set, and for each value of a record or a Map. */
 export const EACH = 0;
 /** The number of paths through schemas that refer to each other grows exponentially. */
 const MAX_PLACES = 10_000;
@@ -62,7 +62,7 @@ export function layerOf(part: Part): Layer {
 }
 
 /**
- * Returns the fields of a row, of its nested objects and of the objects in its arrays, parents first. A recursive schema
+ * Returns the fields of a row, of its nested objects and of the objects in its collections, parents first. A recursive schema
  * ends where it repeats itself.
  */
 export function fieldsOf(root: Part): Field[] {
@@ -85,8 +85,11 @@ export function fieldsOf(root: Part): Field[] {
       places.push({ path: [...path, name], outermost: declarations, above: below });
     }
     const items = layers.flatMap((layer) => {
-      const item = arrayItemOf(layer.part);
-      return item ? { ...layer, part: item } : [];
+      const { part } = layer;
+      const item = arrayItemOf(part);
+      if (item) return { ...layer, part: item };
+      const value = part.tuple === undefined && !part.fields?.size ? (part.item ?? part.rest) : undefined;
+      return value ? { ...layer, part: value, givesDefaults: false } : [];
     });
     if (items.length > 0) places.push({ path: [...path, EACH], outermost: items, above: below });
   }

@@ -1,10 +1,13 @@
 /*
  * Compares rows with the fields that an unproven schema has removed.
  */
+import { attempt } from '@coterie/contract';
+import { addDefaults, lacksDefault } from '../definition/defaults.js';
+import { abandonedDefaults } from '../definition/recorded-defaults.js';
 import type { CatalogTable } from '../definition/catalog.js';
 import { holdersOf, ownField, titleOfPath, valuesAt } from '../definition/field-paths.js';
 import { outlineOf, possibleRenames, type Outline } from '../definition/outline.js';
-import { baselineOf, type PossibleRename, type Requirement, type Scan } from '../definition/scans.js';
+import { baselineOf, isScan, type PossibleRename, type Requirement, type Scan } from '../definition/scans.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import type { Keyspace } from '../storage/keyspace.js';
 import { presenceKey } from './derived-entries.js';
@@ -26,7 +29,8 @@ export function initialRenames(
   schema: TableSchema,
 ): PossibleRename[] {
   const before = storedOutline(keyspace, baselineOf(table));
-  return before === undefined ? [] : possibleRenames(before, outlineOf(schema));
+  const unfinished = table.derived?.filter(isScan).flatMap((scan) => storedOutline(keyspace, scan) ?? []);
+  return before === undefined ? [] : possibleRenames(before, unfinished ?? [], outlineOf(schema));
 }
 
 /**
@@ -67,6 +71,29 @@ export function renameIn(
         return `${titleOfPath(from)} has been removed, and the row lacks the new field ${missing.join(' or ')}, ${RENAME_REASON}`;
     }
   return undefined;
+}
+
+/** The row as the previous code has read it, as far as this code has removed fields. It has none of this code's defaults. */
+export function withAbandonedDefaults(schema: TableSchema, table: CatalogTable, stored: string): unknown {
+  const row = decodeRow(schema, stored);
+  addDefaults(abandonedDefaults(schema, table), row);
+  return row;
+}
+
+/** Says which default the row would lose because this code has made its field optional, or returns undefined. */
+export function lostDefaultIn(schema: TableSchema, table: CatalogTable, stored: string): string | undefined {
+  const lost = abandonedDefaults(schema, table).find(
+    (each) =>
+      schema.fit!.fields.some(({ path }) => titleOfPath(path) === titleOfPath(each.path)) &&
+      lacksDefault(
+        [each],
+        attempt(() => decodeRow(schema, stored)),
+      ),
+  );
+  return (
+    lost &&
+    `${titleOfPath(lost.path)} would lose its default, which is stored only when all voters are present and no migration is pending`
+  );
 }
 
 /** @throws TemporaryError if a ring member could not read the stored row */

@@ -113,7 +113,7 @@ export function downgradeRow(schema: TableSchema, encoded: string, shape: number
   const stored = encodeRow(row, shape);
   if (isDeepStrictEqual(defined(decodeRow(schema, stored)), defined(storedRow(encoded)))) return stored;
   throw new TemporaryError(
-    `a row of ${schema.name} does not fit the earlier shape, which is in force until "migrate" is called`,
+    `a row of ${schema.name} does not fit the earlier shape, which is in force until "migrate" is called: "down" followed by "up" does not restore the row`,
   );
 }
 

@@ -16,7 +16,7 @@ import { isScan, isUnproven, scanOf, type PossibleRename, type Scan } from '../d
 import { isStored, type DeclaredIndex, type TableSchema } from '../definition/table-schema.js';
 import { pendingPrefix, presenceKey, setEntry } from './derived-entries.js';
 import { duplicateRows, markDuplicate, unmarkDuplicate } from './duplicates.js';
-import { initialRenames, renameIn } from './field-changes.js';
+import { initialRenames, lostDefaultIn, renameIn, withAbandonedDefaults } from './field-changes.js';
 import { faultOf, withDefaults } from './fitting.js';
 import type { Indexed } from './held-rows.js';
 import { describe } from './invocation.js';
@@ -94,12 +94,20 @@ export class StoredTable {
     const { renames, schema } = this;
     return renames.length === 0
       ? undefined
-      : attempt(() => renameIn(schema, renames, changed(decodeRow(schema, stored))));
+      : attempt(() =>
+          renameIn(schema, renames, changed(withAbandonedDefaults(schema, this.catalog, stored))),
+        );
+  }
+
+  /** Says which value the row would lose under an unproven schema that it fits, or returns undefined. */
+  lossIn(stored: string): string | undefined {
+    if (!this.isUnproven) return undefined;
+    return this.renameIn(stored) ?? lostDefaultIn(this.schema, this.catalog, stored);
   }
 
   /** Returns why the stored row does not fit this code, or undefined if it does. */
   faultOf(key: string, stored: string): string | undefined {
-    return this.renameIn(stored) ?? faultOf(this.schema, key, stored);
+    return this.lossIn(stored) ?? faultOf(this.schema, key, stored);
   }
 
   /**

@@ -58,8 +58,8 @@ function checkSlice(
   return visitSlice(batch, writes, open.prefix, check.cursor, (key, stored) => {
     try {
       inRow(key, () => {
-        const rename = open.renameIn(stored);
-        if (rename !== undefined) throw new TypeError(rename);
+        const loss = open.lossIn(stored);
+        if (loss !== undefined) throw new TypeError(loss);
         const row = upgradeRow(schema, storedRow(stored), shapeOf(stored), schema.shape, true);
         const migrated = encodeRow(row, schema.shape);
         addDefaults(schema.fit?.defaults, row);

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { dropDerived, named, rowPrefix, type Catalog, type CatalogTable } from '../../definition/catalog.js';
 import { outlineOf, requirementsOf } from '../../definition/outline.js';
-import { defaultsToRecord } from '../../definition/recorded-defaults.js';
+import { abandonedDefaults, defaultsToRecord } from '../../definition/recorded-defaults.js';
 import {
   NO_SCHEMA,
   SCAN_SIGNATURE,
@@ -78,12 +78,13 @@ function addScan(schema: TableSchema, current: CatalogTable): TableChange | unde
   const { fit } = schema;
   if (fit === undefined) return undefined;
   return (table, writes, catalog) => {
-    const renames = isUnproven(current, schema) ? initialRenames(writes, current, schema) : [];
+    const renames = isUnproven(current, schema) ? initialRenames(writes, current, schema) : undefined;
+    const mayLose = renames && renames.length + abandonedDefaults(schema, current).length > 0;
     const scan: Scan = {
       ...{ fields: [], unique: false, signature: SCAN_SIGNATURE, since: 0, derivation: fit.digest },
       ...{ id: catalog.nextIndexId++, auxiliaryId: catalog.nextIndexId++ },
       ...(isUnproven(current, schema) && { isUnproven: true }),
-      ...(renames.length > 0 && { renames }),
+      ...(mayLose && { renames }),
       ...(hasIndexedDefault(schema) && { defaults: 'storing' }),
     };
     beginPass(writes, table, scan);
@@ -96,7 +97,7 @@ function addScan(schema: TableSchema, current: CatalogTable): TableChange | unde
 function review(keyspace: Keyspace, scan: Scan): TableChange | undefined {
   const own = (table: CatalogTable): Scan => scanOf(table, scan.derivation)!;
   const { unlisted, unlistedOlder, unstored, backfill } = scan;
-  // An operator has said that the fields are unrelated, so the rows that were listed for them may fit after all.
+  // An operator has accepted the loss of values, so the rows that were listed for it may fit after all.
   if (scan.renames !== undefined && scan.isUnproven !== true)
     return (table, writes) => (delete own(table).renames, beginPass(writes, table, own(table)));
   const needsPass =

@@ -3,11 +3,10 @@ import { named, type Catalog, type CatalogTable } from '../../definition/catalog
 import { scanOf, type PossibleRename, type Scan } from '../../definition/scans.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 import { entryValues, firstPending, pendingPrefix, setEntry } from '../../handlers/derived-entries.js';
-import { unrefuted } from '../../handlers/field-changes.js';
+import { unrefuted, withAbandonedDefaults } from '../../handlers/field-changes.js';
 import { faultOf } from '../../handlers/fitting.js';
 import { describe } from '../../handlers/invocation.js';
 import { faultyFieldsOf, olderFaults } from '../../handlers/older-faults.js';
-import { decodeRow } from '../../handlers/rows.js';
 import { StoredTable } from '../../handlers/stored-table.js';
 import { MAX_REASON_CHARS, listUnfit, unfitRows } from '../../handlers/unfit-rows.js';
 import { successor } from '../../storage/keyspace.js';
@@ -142,7 +141,9 @@ function checkSlice(batch: Batch, open: StoredTable, rows: Rows, isPass: boolean
     if (next === undefined) return;
     const [key, stored = writes.get(open.prefix + key)] = next;
     if (stored !== undefined && renames.length > 0) {
-      const left = attempt(() => unrefuted(schema, renames, decodeRow(schema, stored))) ?? renames;
+      const left =
+        attempt(() => unrefuted(schema, renames, withAbandonedDefaults(schema, open.catalog, stored))) ??
+        renames;
       if (left !== renames) return void (findings.renames = left);
     }
     const fault = stored === undefined ? undefined : faultIn(open, key, stored);
@@ -158,11 +159,11 @@ function faultIn(open: StoredTable, key: string, stored: string): Fault | undefi
   const { schema, scan } = open;
   const failure = scan!.defaults && open.storeDefaults(key, stored);
   const lacksDefaults = failure !== undefined;
-  const rename = open.renameIn(stored);
-  const reason = rename === undefined ? faultOf(schema, key, stored) : undefined;
+  const loss = open.lossIn(stored);
+  const reason = loss === undefined ? faultOf(schema, key, stored) : undefined;
   if (reason !== undefined)
     return { reason, fields: faultyFieldsOf(schema, key, stored, reason), lacksDefaults };
-  return (rename ?? failure) === undefined ? undefined : { reason: (rename ?? failure)!, lacksDefaults };
+  return (loss ?? failure) === undefined ? undefined : { reason: (loss ?? failure)!, lacksDefaults };
 }
 
 function demandRoom({ quota, writes }: Batch): void {

@@ -79,7 +79,7 @@ function removedField(
     if (titles.length === 0) continue;
     return {
       what: `In the engine ${engine}, the new schema of ${schema.name} removes fields that other nodes still require: ${[...new Set(titles)].join(', ')}.`,
-      hint: `Those nodes would read new rows that lack the fields. So a node with this schema does not become ready after its start, and refuses to write such rows. Make the fields optional in an earlier rollout, or add a migration whose "down" restores them. If no code reads the fields, run "coterie accept-rows ${engine} ${schema.name}".`,
+      hint: `Those nodes would read new rows that lack the fields. So a node with this schema does not become ready after its start, and refuses to write such rows. Make the fields optional in an earlier rollout, or add a migration whose "down" restores them. To go on although those nodes can neither rely on the fields nor change a row without them, run "coterie accept-rows ${engine} ${schema.name}".`,
     };
   }
   return undefined;
