@@ -30,7 +30,7 @@ export const plugin = defineEngine({
 });`;
 
 const FIRST = sourceOf({ fax: TEXT });
-const WITH_ENV = sourceOf({ env: { ...TEXT, default: 'prod' } }, { more: `.index('env')` });
+const WITH_ENV = sourceOf({ env: { enum: ['prod', 'test'], default: 'prod' } }, { more: `.index('env')` });
 const WITH_OWNER = sourceOf({ fax: TEXT, owner: TEXT }, { required: ['owner'] });
 
 async function restart(deployment: Deployment, node: number, source: string): Promise<void> {

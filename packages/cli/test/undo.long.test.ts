@@ -25,9 +25,10 @@ function write(rows: EngineTable<Row, string>, writes: Writes): void {
   }
 }
 
-const codeWith = (people: TableType<unknown, unknown>) =>
+const codeWith = (people: TableType<unknown, unknown>, cron: { tick?: string } = {}) =>
   defineEngine({
     name: 'db',
+    cron,
     tables: {
       rows: table<Row, string>(),
       people: people as TableType<Row, string>,
@@ -36,7 +37,14 @@ const codeWith = (people: TableType<unknown, unknown>) =>
     expose: { auth: identity(), calls: ['bad'] },
     schemas: { bad: [z.enum(['rows', 'people', 'stats']), z.any()] },
     actions: { mail: async () => undefined },
-    internal: { expire: ({ rows }, key: string) => void rows.delete(key) },
+    internal: {
+      expire: ({ rows }, key: string) => void rows.delete(key),
+      tick: ({ stats }) => void stats.set('ticks', { n: Number(stats.get('ticks')?.['n'] ?? 0) + 1 }),
+      bill({ stats, after }, period: number): void {
+        stats.set(`period ${period}`, { n: Number(stats.get(`period ${period}`)?.['n'] ?? 0) + 1 });
+        after(10_000, 'bill', period + 1);
+      },
+    },
     commands: {
       good: (context, name: Name, writes: Writes) => write(context[name], writes),
       bad: (context, name: Name, writes: Writes) => write(context[name], writes),
@@ -55,6 +63,11 @@ const codeWith = (people: TableType<unknown, unknown>) =>
       },
       lease: ({ rows, after }, key: string, ms: number, work: 'expire' | 'mail') =>
         void rows.set(key, { timer: work === 'mail' ? after(ms, 'mail') : after(ms, 'expire', key) }),
+      subscribe: ({ after }) => void after(10_000, 'bill', 1),
+      retire({ people, after }, key: string) {
+        people.delete(key);
+        after(60_000, 'expire', 'a');
+      },
       release({ rows, cancel }, key: string) {
         const wasScheduled = cancel(rows.get(key)!['timer'] as number);
         rows.delete(key);
@@ -205,6 +218,43 @@ describe('coterie undo', function () {
     await site.c.run(70_000);
     assert.equal(await db.get('rows', 'a'), undefined);
   });
+
+  it('keeps the timers of a split call whose row the node refuses', async () => {
+    await db.good('people', [['ada', { email: 'a' }]]);
+    await db.retire('ada');
+    await db.good('people', [['bo', { email: 'a' }]]);
+    assert.equal(await site.undo({ since, command: 'retire', partial: true }), false);
+    await site.c.run(70_000);
+    assert.equal(await db.get('rows', 'a'), undefined);
+  });
+
+  it('does not start a second chain of timers if the chain has gone on, and restarts one that it takes back', async () => {
+    await db.subscribe();
+    await site.c.run(15_000);
+    const until = await site.mark();
+    await site.c.run(10_000);
+    await site.undo({ since, until, command: 'bill' });
+    assert.match(site.output, /1 \(bill\) is not scheduled again/);
+    await site.c.run(1000);
+    assert.deepEqual(await db.all('stats'), { 'period 2': { n: 1 } });
+    await site.undo({ since: until, command: 'bill' });
+    await site.c.run(1000);
+    assert.deepEqual(await db.all('stats'), { 'period 2': { n: 1 } });
+    assert.match(site.output, /Put back 1 row and 2 timers/);
+  });
+
+  it('does not run a cron job again', async () => {
+    await site.deploy(codeWith(table<Row>().unique('email'), { tick: '* * * * *' }));
+    await site.c.run(70_000);
+    await site.deploy(FIRST);
+    assert.ok(await db.get('stats', 'ticks'));
+    await site.undo({ since, command: 'tick' });
+    await site.c.run(1000);
+    assert.deepEqual(await db.all('stats'), {});
+  });
+
+  it('refuses an empty name of a user', () =>
+    assert.rejects(site.undo({ since, user: '' }), /--user and --command need a name/));
 
   it('follows timers through a shift of the time', async () => {
     await db.lease('old', 60_000, 'expire');

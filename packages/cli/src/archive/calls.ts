@@ -14,6 +14,8 @@ export class Selection {
     const now = Date.now();
     this.since = flags.since === undefined ? 0 : momentOf(flags.since, now);
     this.until = momentOf(flags.until ?? 'latest', now);
+    // An unset variable of a script must not select the calls that have no user.
+    if (flags.user === '' || flags.command === '') throw new RangeError('--user and --command need a name');
     if (this.since === LATEST) throw new RangeError('--since needs a time, not "latest"');
     if (this.since > this.until) throw new RangeError(`--since is later than --until: ${this.period}`);
   }

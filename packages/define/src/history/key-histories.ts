@@ -37,6 +37,8 @@ export async function historiesOf(
 ): Promise<Histories> {
   const chosen = new Map<string, Call>();
   const edits = new Map<string, Edit[]>();
+  /** A cron job starts its own timers. One that returned would run although its schedule may be gone. */
+  const cronTimers = new Set<number>();
   let shiftMs = 0;
   for await (const batch of changes)
     for (const change of batch) {
@@ -59,8 +61,10 @@ export async function historiesOf(
       for (const { id, table, was, is } of change.writes)
         if (table !== undefined && !except.includes(table)) add(id, was, is);
       for (const [id, { was, is }] of timerChanges(change, shiftMs))
+        if (change.command === '$engine' && was === undefined) cronTimers.add(id);
         // A retry, a lease or a shift only moves a timer.
-        if ((was === undefined) !== (is === undefined)) add(Prefix.timer + id, was, is);
+        else if ((was === undefined) === (is === undefined)) continue;
+        else if (!cronTimers.delete(id)) add(Prefix.timer + id, was, is);
     }
   return { chosen: [...chosen.values()], edits, shiftMs };
 }
