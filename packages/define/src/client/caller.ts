@@ -11,7 +11,6 @@ import {
 import { Calls, contextOf, type ClientOptions } from './calls.js';
 import { ContextLink } from './context-link.js';
 import type { EngineDescription } from '../definition/spec.js';
-import { Gatherer } from './gatherer.js';
 import type { ClientHost } from './host.js';
 import { NO_VALUE } from '../handlers/query-job.js';
 import {
@@ -77,8 +76,6 @@ export class Caller {
   private waitReason: string | undefined;
   private readonly pause: Timer;
   private readonly expiry: Timer;
-  /** Only an engine with tables runs the commands that arrive together as one record. */
-  private readonly gatherer: Gatherer | undefined;
   private expiresAt = Infinity;
 
   constructor(
@@ -92,7 +89,6 @@ export class Caller {
     this.queryNames = new Set(engine.queries);
     this.id = host.id();
     this.pause = host.timer(() => this.flush());
-    if (engine.tables !== undefined) this.gatherer = new Gatherer(this.commands, host, () => this.flush());
     this.querySender = new QuerySender(host, {
       ended: ({ signal }) => this.countSignal(signal, -1),
       flush: () => this.flush(),
@@ -141,10 +137,7 @@ export class Caller {
         },
       };
       if (this.queryNames.has(name)) this.querySender.add(call, independent);
-      else {
-        commands.add(call);
-        this.gatherer?.added(timeout);
-      }
+      else commands.add(call);
       this.countSignal(signal, 1);
       if (deadline < this.expiresAt) {
         this.expiresAt = deadline;
@@ -182,7 +175,6 @@ export class Caller {
     this.setLink(undefined);
     this.pause.stop();
     this.expiry.stop();
-    this.gatherer?.reset();
     this.fail(this.closed());
     this.subscriptions.end(undefined);
     this.host.waiting(0, false);
@@ -272,8 +264,6 @@ export class Caller {
 
   private sendCommands(link: ContextLink): void {
     const { commands } = this;
-    // A query waits for the commands before it, and its caller cannot return meanwhile.
-    if (this.gatherer?.holds(this.queries.size > 0) === true) return;
     const { floor } = commands;
     const end = Math.min(commands.last + 1, floor + WINDOW);
     const first = commands.unsent;
@@ -306,7 +296,6 @@ export class Caller {
         this.known = true;
         this.waitReason = undefined;
         this.commands.rewind();
-        this.gatherer?.reset();
       } else if (error === CsError.NOT_EXIST) this.sessionExpired();
       else if (error === CsError.TRY_AGAIN) this.wait(NO_QUORUM);
       else {
@@ -355,7 +344,6 @@ export class Caller {
     this.waitReason = undefined;
     link.on(EventId.answers, AnswerBatch, ({ firstCall, lines }) => {
       const answers = lines.split('\n');
-      this.gatherer?.answering(answers.length);
       answers.forEach((line, at) =>
         line === ANSWER_UNDER_KEY ? this.recall(firstCall + at) : commands.answer(firstCall + at, line),
       );
