@@ -35,9 +35,11 @@ describe('The command', () => {
     await c.settled();
     await Promise.all(['desk', 'desk', 'lab'].map((team, at) => c.use(shop).set(at + 1, team)));
     let requests = 0;
-    server = await serve(c, (service) => {
+    const count = (service: number): void => {
       if (service === shop.service && ++requests === REQUESTS_BEFORE_HEALING) c.heal();
-    });
+    };
+    // A repair asks for the archive, which this node lacks.
+    server = await serve(c, count, true);
     folder = temporaryFolder('coterie-commands-');
     said = [];
   });

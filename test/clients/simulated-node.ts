@@ -6,14 +6,22 @@ import type { SimulatedClient, SimulatedCluster } from '@coterie/testkit';
 const bytesOf = ({ buffer, byteOffset, byteLength }: DataView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
-/** Passes the requests of real clients to node 1. The clients of an engine that it lacks get no answers. */
-export function serve(c: SimulatedCluster, onRequest?: (service: number) => void): Promise<StreamServer> {
+/**
+ * Passes the requests of real clients to node 1.
+ * @param refusesUnknown whether the clients of an engine that the node lacks are refused, instead of getting no answers
+ */
+export function serve(
+  c: SimulatedCluster,
+  onRequest?: (service: number) => void,
+  refusesUnknown = false,
+): Promise<StreamServer> {
   const simulated = new Map<Client, SimulatedClient>();
   const services = new Map<Client, number>();
   return StreamServer.start({
     nodeId: 1,
     connect(client, service) {
       const program = c.node(1).connect(service);
+      if (refusesUnknown && program.refused && program.refused.error !== CsError.TRY_AGAIN) return false;
       program.onFrame = ({ kind, id, error, body }) =>
         kind === 'event'
           ? client.dispatch(id, empty, undefined, bytesOf(body))
