@@ -18,7 +18,7 @@ const missing = startsWith(
 /** Keys that only coteried has: those of its plugins, of the links of udp, and of more services and counters. */
 const additional = startsWith(
   'runtime\\.config\\.totem\\.(accelerated_window|failure_timeout|interface\\.\\d\\.mcastport) ',
-  'runtime\\.(daemon|plugins|links|memory|ring|settings|state)\\.',
+  'runtime\\.(archive|daemon|peers|plugins|links|memory|ring|settings|state)\\.',
   'runtime\\.force_state ',
   'runtime\\.services\\.(admin|checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',
   'internal_configuration\\.service\\.(65|70|71|72|74|75|80|81|82)\\.',
