@@ -17,7 +17,7 @@ const TASKS: Readonly<Record<string, readonly string[]>> = {
   ],
   MONITOR: ['status', 'top', 'dashboard', 'logs', 'events', 'plugins'],
   TROUBLESHOOT: ['doctor', 'why', 'history', 'report'],
-  'BACK UP AND RECOVER': ['backup', 'restore', 'force', 'clock'],
+  'BACK UP AND RECOVER': ['backup', 'changes', 'undo', 'restore', 'force', 'clock'],
 };
 
 /** Groups the commands of `coterie --help` by task. */

@@ -339,7 +339,7 @@ describe('the conformance suite', function () {
 
   const later: Change = (client) => client.call('later', DAY_MS, 'mark');
   const unsafe: Readonly<Record<string, readonly [RegExp, ...Parameters<typeof rollout>]>> = {
-    'a table that is renamed without storedAs': [/no member declares: users/, renamedTo({})],
+    'a table that is renamed without storedAs': [/removes tables that have rows: users/, renamedTo({})],
     'a renamed command that has timers': [
       /no member has code: mark/,
       first,
