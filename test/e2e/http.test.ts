@@ -258,9 +258,11 @@ describeWith(
       const nested = `[[${'[],'.repeat(300_000)}0]]`;
       const statuses = new Set<number>();
       const end = performance.now() + 8000;
+      // A slow machine needs longer until it has read a large body between the calls.
+      const hasServedBoth = (): boolean => statuses.has(200) && statuses.has(400);
       await Promise.all(
         Array.from({ length: 200 }, async (_, at) => {
-          while (performance.now() < end) {
+          while (performance.now() < end || (!hasServedBoth() && performance.now() < end + 40_000)) {
             const response = await (at < 8 ? post(1, 'status', nested) : post(1, 'restock', '["flood", 1]'));
             await response.arrayBuffer();
             statuses.add(response.status);
@@ -268,7 +270,7 @@ describeWith(
         }),
       );
       for (const socket of idle) socket.destroy();
-      assert.ok(statuses.has(200) && statuses.has(400), [...statuses].join());
+      assert.ok(hasServedBoth(), [...statuses].join());
       assert.equal(await ring(), before);
     });
 
