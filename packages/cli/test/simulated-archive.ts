@@ -20,6 +20,9 @@ import { undoCalls, type UndoRequest } from '../dist/archive/undo-calls.js';
 const bytesOf = ({ buffer, byteOffset, byteLength }: DataView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
+/** The engine, or the version of it that each node runs. */
+type Code = EngineDefinition | ((node: number) => EngineDefinition);
+
 export interface ListedRow {
   readonly id: string;
   readonly command: string;
@@ -42,7 +45,7 @@ export class SimulatedArchive {
   private server!: StreamServer;
 
   private constructor(
-    private engine: EngineDefinition,
+    private code: Code,
     nodes: number,
     seed: number,
   ) {
@@ -53,11 +56,11 @@ export class SimulatedArchive {
       },
     };
     const plugin = definePlugin({ provides: [extend(CommitHooks, { useValue: hook })] });
-    this.c = cluster({ nodes, seed, plugins: () => [{ name: 'hook', plugin }, this.engine] });
+    this.c = cluster({ nodes, seed, plugins: (node) => [{ name: 'hook', plugin }, this.engineOn(node)] });
   }
 
-  static async start(engine: EngineDefinition, { nodes = 1, seed = 1 } = {}): Promise<SimulatedArchive> {
-    const archive = new SimulatedArchive(engine, nodes, seed);
+  static async start(code: Code, { nodes = 1, seed = 1 } = {}): Promise<SimulatedArchive> {
+    const archive = new SimulatedArchive(code, nodes, seed);
     const { c } = archive;
     c.start();
     await c.settled();
@@ -79,13 +82,21 @@ export class SimulatedArchive {
     return archive;
   }
 
+  private get engine(): EngineDefinition {
+    return this.engineOn(1);
+  }
+
+  private engineOn(node: number): EngineDefinition {
+    return typeof this.code === 'function' ? this.code(node) : this.code;
+  }
+
   stop(): Promise<void> {
     return this.server[Symbol.asyncDispose]();
   }
 
   /** Restarts all nodes with other code. */
-  async deploy(engine: EngineDefinition): Promise<void> {
-    this.engine = engine;
+  async deploy(code: Code): Promise<void> {
+    this.code = code;
     for (const node of this.c.ids) {
       this.c.restart(node);
       await this.c.settled();

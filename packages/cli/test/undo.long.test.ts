@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { syncBuiltinESMExports } from 'node:module';
 import readline from 'node:readline/promises';
 import { mock } from 'node:test';
+import { inspect } from 'node:util';
 import { CoterieError } from '@coterie/sdk';
 import {
   defineEngine,
@@ -253,6 +254,234 @@ describe('coterie undo', function () {
     assert.deepEqual(await db.all('stats'), {});
   });
 
+  describe('of a call that has cancelled a running job', () => {
+    let starts: number;
+    let finish: () => void;
+    beforeEach(async () => {
+      starts = 0;
+      site.c.actions.fake(FIRST, {
+        mail: () => (starts++, new Promise<void>((resolve) => (finish = resolve))),
+      });
+      await db.lease('job', 0, 'mail');
+      assert.ok(await site.c.runUntil(() => starts === 1));
+    });
+
+    for (const by of ['an undo', 'a command'])
+      for (const hasEnded of [false, true])
+        it(`does not start the job again after ${by}, if it ${hasEnded ? 'has ended' : 'is still running'}`, async () => {
+          const from = await site.mark();
+          await (by === 'a command' ? db.release('job') : site.undo({ since }));
+          if (hasEnded) finish();
+          await site.c.run(1000);
+          await site.undo(by === 'a command' ? { since: from } : { id: site.lastId });
+          assert.ok(await db.get('rows', 'job'));
+          await site.c.run(1000);
+          finish();
+          await site.c.run(45_000);
+          assert.equal(starts, 1);
+          assert.match(site.output, /1 \(mail\) is not scheduled again, because it was already running/);
+        });
+
+    it('schedules a job again that had yet to begin', async () => {
+      await db.lease('next', 30_000, 'mail');
+      const from = await site.mark();
+      await Promise.all([db.release('job'), db.release('next')]);
+      finish();
+      await site.undo({ since: from });
+      assert.match(site.output, /Cannot take back 1 timer:[^]*Put back 2 rows and 1 timer/);
+      await site.c.run(35_000);
+      assert.equal(starts, 2);
+    });
+  });
+
+  it('takes back a change of the order in a Set, a Map or an object, also field by field', async () => {
+    const rowsIn = (order: string[]): Writes => {
+      const entries = order.map((key) => [key, 1] as const);
+      const values = { set: new Set(order), map: new Map(entries), object: Object.fromEntries(entries) };
+      return [
+        ...Object.entries(values).map(([key, value]) => [key, { value }] as const),
+        ['top', values.object],
+      ];
+    };
+    const hasOrder = async (rows: Writes): Promise<void> => {
+      for (const [key, row] of rows) assert.equal(inspect(await db.get('rows', key)), inspect(row));
+    };
+    const withOwn = (rows: Writes): Writes => rows.map(([key, row]) => [key, { ...row, own: 1 }]);
+    const [right, wrong] = [rowsIn(['x', 'y']), rowsIn(['y', 'x'])];
+    await db.good('rows', right);
+    since = await site.mark();
+    await db.bad('rows', wrong);
+    assert.equal(await site.undo({ since }), true);
+    await hasOrder(right);
+    await site.undo({ id: site.lastId });
+    await hasOrder(wrong);
+    await db.good('rows', withOwn(wrong));
+    for (let run = 0; run < 2; run++) {
+      assert.equal(await site.undo({ since, command: 'bad', partial: true }), true, site.output);
+      await hasOrder(withOwn(right));
+    }
+  });
+
+  it('takes back a repair that has only changed the order', async () => {
+    await site.administer(async (admin) => {
+      for (const list of [
+        [1, 2],
+        [2, 1],
+      ])
+        await admin.set('rows', 'a', { list: new Set(list) });
+    });
+    await site.undo({ id: (await site.changes({ since }))[1]!.id });
+    assert.equal(inspect(await db.get('rows', 'a')), inspect({ list: new Set([1, 2]) }));
+  });
+
+  it('counts a later change of the order, and puts a deleted field back in its place', async () => {
+    await db.good('rows', [['a', { first: 1, list: new Set([1]), last: 1 }]]);
+    since = await site.mark();
+    await db.bad('rows', [['a', { list: new Set([1, 2]), last: 1 }]]);
+    await db.good('rows', [['a', { list: new Set([2, 1]), last: 1 }]]);
+    assert.equal(await site.undo({ since, command: 'bad', partial: true }), false);
+    assert.equal(inspect(await db.get('rows', 'a')), inspect({ first: 1, list: new Set([2, 1]), last: 1 }));
+  });
+
+  it('refuses the id of a call that a restore has abandoned', async () => {
+    const { c } = site;
+    const backup = c.node(1).backup()!;
+    const idAfterRestore = async (key: string): Promise<string> => {
+      await db.close();
+      c.crash(1);
+      c.disk(1).restore(backup);
+      c.start(1);
+      await c.settled();
+      await (db = c.use(FIRST, 1)).bad('rows', numbers({ [key]: 2 }));
+      return (await site.changes({ command: 'bad' }))[0]!.id;
+    };
+    const [abandoned, present] = [await idAfterRestore('a'), await idAfterRestore('b')];
+    await assert.rejects(site.undo({ id: abandoned }), /the archive has no call/);
+    await holds({ a: 1, b: 2, c: 1 });
+    await site.undo({ id: present });
+    await holds({ a: 1, b: 1, c: 1 });
+  });
+
+  describe('with --partial, while other calls keep changing a row', () => {
+    const undoWhile = (change: (row: Row) => Row): Promise<boolean> =>
+      site.undo({ since, command: 'bad', partial: true }, (admin) => {
+        const undo = admin.undo.bind(admin);
+        admin.undo = async (part) => {
+          for (const key of ['a', 'b']) await db.good('rows', [[key, change((await db.get('rows', key))!)]]);
+          return undo(part);
+        };
+      });
+    beforeEach(async () => {
+      for (const key of ['a', 'b']) await db.bad('rows', [[key, { n: 2, added: true }]]);
+      await db.good('rows', [['a', { n: 2, added: true, seen: 1 }]]);
+    });
+
+    it('puts back the fields that those calls leave alone', async () => {
+      const count = (row: Row): Row => ({ ...row, seen: Number(row['seen'] ?? 0) + 1 });
+      assert.equal(await undoWhile(count), true, site.output);
+      assert.equal(await undoWhile(count), true, site.output);
+      assert.match(site.output, /nothing to put back/);
+      assert.deepEqual(await db.all('rows'), { a: { n: 1, seen: 2 }, b: { n: 1, seen: 1 }, c: { n: 1 } });
+    });
+
+    it('does not overwrite a field that changes after the plan was made', async () => {
+      assert.equal(await undoWhile((row) => ({ ...row, n: 3 })), false);
+      assert.match(site.output, /the row "a" of rows has changed meanwhile/);
+      assert.equal(await site.undo({ since, command: 'bad', partial: true }), false);
+      assert.deepEqual(await db.all('rows'), { a: { n: 3, seen: 1 }, b: { n: 3 }, c: { n: 1 } });
+    });
+  });
+
+  it('plans with the present rows and timers, if the archive lacks their last changes', async () => {
+    await db.bad('rows', [['a', { n: 2, added: true }]]);
+    await db.bad('rows', numbers({ b: 2 }));
+    await db.bad('rows', numbers({ c: 2 }));
+    await db.lease('job', 1000, 'mail');
+    const from = Date.parse(await site.mark());
+    await db.good('rows', [['a', { n: 3, added: true }]]);
+    await db.good('rows', numbers({ b: null }));
+    site.gap = { from, to: Date.parse(await site.mark()) };
+    await site.undo({ since, 'dry-run': true });
+    assert.match(site.output, /go back:\n {2}rows "c".*\n {2}rows "job".*\nLeaving 2 calls alone/);
+    assert.match(site.output, /rows "a" was changed since by a call that the archive lacks/);
+    assert.match(site.output, /1 \(mail\) has run.*\nWould put back 2 rows\./);
+    await site.undo({ since, partial: true });
+    assert.match(site.output, /rows "a": {"n":3,"added":true} -> {"n":3}\n[^]*Put back 3 rows\./);
+    await holds({ a: 3, c: 1 });
+  });
+
+  describe('of rows that have missed a default', () => {
+    const Person = z.object({ email: z.number() });
+    const livingIn = (land: string) => Person.extend({ land: z.string().default(land) });
+    const SAME = { up: (row: Row) => row, down: (row: Row) => row };
+    const deploy = async (...tables: TableType<unknown, unknown>[]): Promise<void> => {
+      for (const people of tables) {
+        await site.deploy(codeWith(people));
+        await site.c.run(1000);
+      }
+    };
+    const undoesTo = async (land: string): Promise<void> => {
+      for (let run = 0; run < 2; run++)
+        assert.equal(await site.undo({ since, command: 'bad' }), true, site.output);
+      assert.deepEqual(await db.all('people'), {
+        p: { email: 1, land },
+        q: { email: 2, land },
+        r: { email: 3, land },
+      });
+    };
+    beforeEach(async () => {
+      await db.good(
+        'people',
+        ['p', 'q', 'r'].map((key, at) => [key, { email: at + 1 }]),
+      );
+      since = await site.mark();
+      await db.bad('people', [
+        ['p', null],
+        ['q', { email: -2 }],
+      ]);
+    });
+
+    it('gives them the default that the other rows have stored, which is no later change', async () => {
+      await deploy(table(livingIn('de')), table(livingIn('us')));
+      await undoesTo('de');
+    });
+
+    it('does so for an indexed default whose field has become optional', async () => {
+      await deploy(
+        table(livingIn('de')).index('land'),
+        table(Person.extend({ land: z.string().optional() })),
+      );
+      await undoesTo('de');
+    });
+
+    it('does so for a default that a migration has stored', async () => {
+      const upper = { ...SAME, up: (row: Row) => ({ ...row, land: String(row['land']).toUpperCase() }) };
+      await deploy(
+        table(livingIn('de'), { migrations: [SAME] }),
+        table(livingIn('us'), { migrations: [SAME, upper] }),
+      );
+      while ((await db.migrate()) !== 'done') await site.c.run(100);
+      await undoesTo('DE');
+    });
+
+    it('does not count a write that has only stored the default', async () => {
+      await deploy(table(livingIn('de'), { migrations: [SAME] }));
+      await db.good('people', [['q', (await db.get('people', 'q'))!]]);
+      await undoesTo('de');
+    });
+
+    it('gives no default to a row that was written without it afterwards', async () => {
+      await deploy(table(livingIn('de')), table(Person.extend({ land: z.string().optional() })));
+      await db.good('people', [['s', { email: 4 }]]);
+      await db.bad('people', [['s', null]]);
+      assert.equal(await site.undo({ since, command: 'bad' }), true, site.output);
+      assert.deepEqual(
+        [await db.get('people', 'p'), await db.get('people', 's')],
+        [{ email: 1, land: 'de' }, { email: 4 }],
+      );
+    });
+  });
+
   it('refuses an empty name of a user', () =>
     assert.rejects(site.undo({ since, user: '' }), /--user and --command need a name/));
 
@@ -447,97 +676,51 @@ describe('coterie undo', function () {
   });
 });
 
-describe('coterie changes and coterie undo in seeded histories', function () {
+describe('The times of calls', function () {
   this.timeout(300_000);
   afterEach(() => site.stop());
 
-  interface Call {
-    readonly command: 'good' | 'bad' | 'worse';
-    readonly writes: readonly (readonly [key: string, before: Row | undefined, after: Row | undefined])[];
-  }
+  /** Asserts that the moment before each call separates it from the earlier calls. */
+  const selectsExactly = async (): Promise<void> => {
+    for (const node of site.c.ids) {
+      await using client = site.c.use(FIRST, node);
+      await client.good('rows', numbers({ a: site.c.now }));
+      await site.c.run(3);
+      const since = new Date(site.c.wall).toISOString();
+      await client.bad('rows', numbers({ b: site.c.now }));
+      await site.c.run(10);
+      assert.deepEqual(
+        (await site.changes({ since })).map(({ command }) => command),
+        ['bad'],
+      );
+    }
+  };
 
-  for (const seed of [1, 2, 3])
-    it(`match a model through a kill, a partition, a wiped folder and a migration, with the seed ${seed}`, async () => {
-      await start({ nodes: 3, seed });
-      const { c } = site;
-      const { random } = c;
-      const rows = new Map(Array.from({ length: 60 }, (_, n): [string, Row] => [`k${n}`, { n: -1 - n }]));
-      await db.good('rows', [...rows]);
-      const since = await site.mark();
-      const set = (key: string, row: Row | undefined): unknown =>
-        row ? rows.set(key, row) : rows.delete(key);
-      /** The calls that are in force. */
-      let calls: Call[] = [];
-      let count = 0;
-      const work = async (fault: () => void): Promise<void> => {
-        const from = await site.mark();
-        const made = Array.from({ length: 12 }, (): Call => {
-          const keys = new Set(
-            Array.from({ length: random.between(1, 3) }, () => random.pick([...rows.keys()])),
-          );
-          if (random.chance(0.3)) keys.add(`new${count++}`);
-          const writes = [...keys].map((key) => {
-            const before = rows.get(key);
-            const after = key.startsWith('k') && random.chance(0.2) ? undefined : { n: ++count };
-            set(key, after);
-            return [key, before, after] as const;
-          });
-          return { command: random.pick(['good', 'bad', 'worse'] as const), writes };
-        });
-        // The calls share batches, in which they overwrite each other's rows.
-        const answers = made.map(({ command, writes }) =>
-          db[command](
-            'rows',
-            writes.map(([key, , after]) => [key, after ?? null]),
-          ),
-        );
-        fault();
-        await Promise.all(answers);
-        calls.push(...made);
-        const listed = await site.changes({ since: from });
-        const ids = [...new Set(listed.map(({ id }) => id))];
-        const byKey = (a: readonly unknown[], b: readonly unknown[]): number =>
-          String(a[0]) < String(b[0]) ? -1 : 1;
-        assert.deepEqual(
-          ids.map((id) => {
-            const own = listed.filter((each) => each.id === id);
-            return [own[0]!.command, own.map(({ key, before, after }) => [key, before, after]).sort(byKey)];
-          }),
-          made.map(({ command, writes }) => [command, writes.toSorted(byKey)]),
-        );
-      };
-      const undo = async (command: Call['command']): Promise<void> => {
-        const staying: Call[] = [];
-        for (const call of calls.toReversed()) {
-          const isCovered = call.writes.some(([key]) =>
-            staying.some(({ writes }) => writes.some(([own]) => own === key)),
-          );
-          if (call.command !== command || isCovered) staying.unshift(call);
-          else for (const [key, before] of call.writes) set(key, before);
-        }
-        calls = staying;
-        const isComplete = await site.undo({ since, command });
-        assert.deepEqual(await db.all('rows'), Object.fromEntries(rows), site.output);
-        assert.equal(
-          isComplete,
-          calls.every((call) => call.command !== command),
-          site.output,
-        );
-      };
+  it('are never before the calls were sent, although the nodes have heard of their clocks late', async () => {
+    await start({ nodes: 3, seed: 1 });
+    const { c } = site;
+    await db.good('rows', numbers({ a: 1 }));
+    await db.close();
+    for (const node of c.ids) c.crash(node);
+    c.network.latency = 10;
+    c.start();
+    await c.settled();
+    c.network.latency = 0.2;
+    await c.run(100);
+    await selectsExactly();
+  });
 
-      await work(() => c.kill(2));
-      c.start(2);
-      await c.settled();
-      await undo('worse');
-      await work(() => c.partition([1, 2], [3]));
-      c.heal();
-      await c.settled();
-      await undo('bad');
-      await work(() => c.crash(3));
-      c.disk(3).wipe();
-      c.start(3);
-      await c.settled();
-      await migrate();
-      for (const command of ['worse', 'bad', 'good', 'worse', 'bad'] as const) await undo(command);
-    });
+  it('follow clocks that have gained a little, but not one clock that is far ahead', async () => {
+    await start({ nodes: 3, seed: 1 });
+    const { c } = site;
+    for (const node of c.ids) c.setClock(node, -60);
+    await db.good('rows', numbers({ a: 1 }));
+    for (const node of c.ids) c.setClock(node, 0);
+    await c.run(8000);
+    await selectsExactly();
+    c.setClock(1, 190);
+    await c.run(5000);
+    await db.bad('rows', numbers({ c: 1 }));
+    assert.deepEqual(await site.changes({ since: new Date(c.wall + 5).toISOString() }), []);
+  });
 });

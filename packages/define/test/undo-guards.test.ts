@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { table } from '@coterie/sdk/define';
+import { fieldsToUndo } from '../dist/history/field-merge.js';
 import { rowDigest } from '../dist/history/row-digest.js';
 import { encodeRow } from '../dist/handlers/rows.js';
 import { encodeKey } from '../dist/storage/keys.js';
@@ -26,6 +27,19 @@ describe('The node that applies an undo', () => {
     assert.deepEqual(await site.on(1).by('host', 'old'), ['d0']);
   });
 
+  it('puts fields back into a row that has changed, unless it has changed in those fields', async () => {
+    const back = (seen: string): Promise<unknown> => {
+      const fields = fieldsToUndo(
+        encodeRow({ host: seen, other: 1 }, 0),
+        encodeRow({ host: 'old', other: 1 }, 0),
+      );
+      return undo({ rows: [[ID, 'other', { host: 'old', other: 1 }, 0, fields]] });
+    };
+    await assert.rejects(back('h7'), /has changed meanwhile/);
+    await back('h0');
+    assert.deepEqual(await site.on(1).by('host', 'old'), ['d0']);
+  });
+
   it('refuses a malformed request, and keys that are not those of rows', async () => {
     await site.on(1).probeAll(1);
     const timer = { due: 1, command: 'probe', line: '["probe"]' };
@@ -33,6 +47,7 @@ describe('The node that applies an undo', () => {
       { rows: 'all' },
       { rows: [['d', null]] },
       { rows: [['rother/1', null]] },
+      { rows: [[ID, 'other', { host: 'old' }, 0, { names: 7 }]] },
       { timers: [[2, timer]] },
       { timers: [[1, { ...timer, line: 'two\nlines' }]] },
       { timers: [[1, { ...timer, due: 'soon' }]] },

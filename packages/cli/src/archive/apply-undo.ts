@@ -10,7 +10,7 @@ const BATCH_CHARS = 60_000;
 /** A larger unit is not worth trying in one transaction. */
 const MAX_UNIT_CHARS = 900_000;
 /** For the digest of the expected row, and the id of the call. */
-const OVERHEAD_CHARS = 60;
+const OVERHEAD_CHARS = 70;
 
 /** Applies the units of a plan in few transactions. It applies each unit as a whole or not at all. */
 export class UndoRun {
@@ -71,7 +71,9 @@ export class UndoRun {
 
   private async takeBack(part: Unit, reason: Error): Promise<void> {
     try {
-      await this.admin.undo(part.map(({ id, was, is }) => ({ id, was: is, is: was, undoes: this.id })));
+      await this.admin.undo(
+        part.map(({ id, was, is, isByField }) => ({ id, was: is, is: was, undoes: this.id, isByField })),
+      );
       this.written -= part.length;
     } catch (error) {
       if (isTooLarge(error) && part.length > 1) {

@@ -54,7 +54,8 @@ export async function* changesSince(
     yield texts.flatMap(changesIn).map((change) => {
       for (const table of change.cleared) clearedBy.set(table, change);
       const cause = change.command === '$clear' ? clearedBy.get(change.user) : undefined;
-      return cause === undefined ? change : { ...cause, writes: change.writes, cleared: [] };
+      const { writes, bookkeeping } = change;
+      return cause === undefined ? change : { ...cause, writes, cleared: [], bookkeeping };
     });
   }
 }

@@ -18,6 +18,7 @@ const TIMER_STATES = {
   ended: 'has run or was cancelled since',
   scheduled: 'stays scheduled, because its call is only partly undone',
   removed: 'is not scheduled again',
+  begun: 'is not scheduled again, because it was already running',
 } as const;
 
 export interface UndoRequest {
@@ -39,7 +40,7 @@ export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promi
   const { engine, flags } = request;
   const log = (line: string): void => request.log(printable(line));
   const { plan, gaps, names } = await planned(admin, { ...request, log });
-  for (const line of planLines(plan, names, flags.partial === true)) log(line);
+  for (const line of planLines(plan, names, flags.partial === true, gaps.length > 0)) log(line);
   const isComplete = plan.conflicts.length + gaps.length === 0;
   const amount = amountOf(plan.units);
   if (plan.units.length === 0) {
@@ -128,7 +129,12 @@ function startOfRepair(id: string): number {
   return time === undefined ? Infinity : parseInt(time, 36);
 }
 
-function* planLines(plan: UndoPlan, names: TableNames, isPartial: boolean): Generator<string, void> {
+function* planLines(
+  plan: UndoPlan,
+  names: TableNames,
+  isPartial: boolean,
+  hasGaps: boolean,
+): Generator<string, void> {
   const { calls, conflicts, units, stayingTimers } = plan;
   yield `Found ${counted(calls.length, 'call')}:`;
   yield* someOf(calls, callText);
@@ -139,9 +145,10 @@ function* planLines(plan: UndoPlan, names: TableNames, isPartial: boolean): Gene
   if (staying > 0 && isPartial) yield 'These rows or fields stay, because later calls have changed them:';
   else if (staying > 0)
     yield `Leaving ${counted(staying, 'call')} alone, because later calls have changed the same rows:`;
+  const unknown = hasGaps ? 'a call that the archive lacks' : 'a call that has only just run';
   for (const { call, row, fields, by } of conflicts) {
     yield `  ${callText(call)}`;
-    const later = by === undefined ? 'a call that the archive lacks' : callText(by);
+    const later = by === undefined ? unknown : callText(by);
     yield `    ${rowName(row, names)}${fields ? ` (${fields.join(', ')})` : ''} was changed since by ${later}`;
   }
   if (staying > 0 && !isPartial)

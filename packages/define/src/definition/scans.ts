@@ -13,7 +13,7 @@
  *
  * `defaults` is independent of these states. It is absent, then `storing` during a pass, and then `stored`.
  */
-import type { CatalogTable, DerivedIndex } from './catalog.js';
+import type { CatalogTable, DerivedIndex, RecordedDefault } from './catalog.js';
 import type { Path } from './structure.js';
 import { DIGEST_CHARS } from './row-fit.js';
 import type { TableSchema } from './table-schema.js';
@@ -55,6 +55,8 @@ export interface Scan extends DerivedIndex {
   required?: Requirement[];
   /** Absent while the defaults are only added to the rows that are read. */
   defaults?: 'storing' | 'stored';
+  /** The values that the scan stores. An undo finds them in the archive, and gives them to the rows that it puts back. */
+  storedDefaults?: RecordedDefault[];
   /** The first row whose defaults could not be stored. An index on a default is incomplete until a later pass. */
   unstored?: { readonly key: string; readonly reason: string };
 }

@@ -9,7 +9,7 @@ import { isPlainObject } from '../definition/structure.js';
 import { mismatchesAfter } from '../definition/value-check.js';
 import { checkKey, readRow } from './fitting.js';
 import { pathText } from './foreign-fields.js';
-import { decodeRow, upgradeRow } from './rows.js';
+import { decodeRow, encodeRow, upgradeRow } from './rows.js';
 import { storedIn, type TableSchema } from '../definition/table-schema.js';
 import type { Transaction } from './transaction.js';
 import type { Load } from '../wire/index.js';
@@ -55,6 +55,7 @@ function isConflict(error: unknown): error is { readonly unique: unknown } {
 
 /**
  * Writes rows through the migrations and indexes of this node's code.
+ * With `isExact`, a row is also replaced if only the order of its parts differs.
  * @param written called for each row that is written
  * @param skipped if set, a row that does not fit the schema is left out, and each of its faults is passed to this
  * function, even if the table would keep its own row
@@ -62,7 +63,7 @@ function isConflict(error: unknown): error is { readonly unique: unknown } {
 export function load(
   transaction: Transaction,
   declared: readonly TableSchema[],
-  { table: name, rows, replace, keepUnknown }: Load,
+  { table: name, rows, replace, keepUnknown, isExact }: Load & { readonly isExact?: boolean },
   written?: (at: number, row: unknown, old: string | undefined, schema: TableSchema) => void,
   skipped?: (at: number, reason: string) => void,
 ): LoadCounts {
@@ -91,6 +92,8 @@ export function load(
     for (const fault of faults.slice(0, MAX_FAULTS_OF_ROW)) skipped(at, fault);
     return faults.length > 0;
   };
+  const isSame = (a: unknown, b: unknown): boolean =>
+    isExact === true ? encodeRow(a, 0) === encodeRow(b, 0) : isDeepStrictEqual(a, b);
   const write = (key: string, stored: string | undefined, row: unknown, at: number): void => {
     table.replace(key, stored, row, keeperOf(at));
     table.checkClaims();
@@ -107,7 +110,7 @@ export function load(
       const row = upgradeRow(schema, given, shape);
       addDefaults(schema.fit?.defaults, row);
       const stored = table.stored(key);
-      if (stored !== undefined && attempt(() => isDeepStrictEqual(readRow(table.schema, stored), row)))
+      if (stored !== undefined && attempt(() => isSame(readRow(table.schema, stored), row)))
         counts.unchanged++;
       else if (stored !== undefined && !replace) {
         // This row is not written, so its unknown fields are not listed as kept.

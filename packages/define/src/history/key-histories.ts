@@ -1,12 +1,14 @@
 /* The first stage of an undo: what has happened to each row and timer since a chosen call first changed it. */
 import { isDeepStrictEqual } from 'node:util';
 import { shapeOf, storedRow } from '../handlers/rows.js';
+import { parseLeases } from '../storage/action-rows.js';
 import { Prefix } from '../storage/keyspace.js';
 import { detached } from '../storage/page.js';
 import { timerOf } from '../storage/timer-queue.js';
 import { REWRITING } from '../wire/call-notes.js';
 import type { UndoneTimer } from '../wire/repair.js';
 import { callOf, type Call, type Change } from './changes.js';
+import { GivenDefaults, namesDefaults } from './given-defaults.js';
 
 /** One change of a row or a timer. The value of a row is its stored text, and that of a timer is JSON. */
 export interface Edit {
@@ -15,6 +17,8 @@ export interface Edit {
   readonly isChosen: boolean;
   was: string | undefined;
   is: string | undefined;
+  /** The edit's place among the {@link Histories.defaults}. */
+  readonly point: number;
   /** In an undo, the ids of calls that its transaction has taken back. */
   readonly undoes?: ReadonlySet<string> | undefined;
 }
@@ -22,7 +26,10 @@ export interface Edit {
 export interface Histories {
   readonly chosen: readonly Call[];
   /** The edits by the row's key in the store, or by {@link Prefix.timer} and the timer's number. */
-  readonly edits: ReadonlyMap<string, readonly Edit[]>;
+  readonly edits: ReadonlyMap<string, Edit[]>;
+  readonly defaults: GivenDefaults;
+  /** The keys of the jobs that were cancelled while an attempt was running. */
+  readonly begunJobs: ReadonlySet<string>;
   /** How far the engine's time was shifted. The due times in the edits are those from before these shifts. */
   readonly shiftMs: number;
 }
@@ -39,10 +46,17 @@ export async function historiesOf(
   const edits = new Map<string, Edit[]>();
   /** A cron job starts its own timers. One that returned would run although its schedule may be gone. */
   const cronTimers = new Set<number>();
+  const defaults = new GivenDefaults();
+  const begunJobs = new Set<string>();
   let shiftMs = 0;
+  let bookkeeping: readonly string[] = [];
   for await (const batch of changes)
     for (const change of batch) {
       shiftMs += change.shiftMs ?? 0;
+      // The changes of one commit share their bookkeeping.
+      if (bookkeeping !== change.bookkeeping)
+        for (const line of (bookkeeping = change.bookkeeping)) if (namesDefaults(line)) defaults.add(line);
+      if (change.writes.length + change.cleared.length === 0) continue;
       const isOne = chosen.has(change.id) || (change.command !== REWRITING && isChosen(change));
       let call = chosen.get(change.id);
       if (isOne && call === undefined) chosen.set(detached(change.id), (call = callOf(change)));
@@ -55,6 +69,7 @@ export async function historiesOf(
           isChosen: isOne,
           was: was && detached(was),
           is: is && detached(is),
+          point: defaults.point,
           undoes,
         });
       };
@@ -64,9 +79,22 @@ export async function historiesOf(
         if (change.command === '$engine' && was === undefined) cronTimers.add(id);
         // A retry, a lease or a shift only moves a timer.
         else if ((was === undefined) === (is === undefined)) continue;
-        else if (!cronTimers.delete(id)) add(Prefix.timer + id, was, is);
+        else if (!cronTimers.delete(id)) {
+          add(Prefix.timer + id, was, is);
+          const key = Prefix.timer + id;
+          if (is === undefined && edits.has(key) && isRunning(id, bookkeeping)) begunJobs.add(key);
+        }
     }
-  return { chosen: [...chosen.values()], edits, shiftMs };
+  return { chosen: [...chosen.values()], edits, defaults, begunJobs, shiftMs };
+}
+
+/** A node does not start an attempt that is still waiting when its job is cancelled. */
+function isRunning(job: number, bookkeeping: readonly string[]): boolean {
+  return bookkeeping.some(
+    (line) =>
+      line[0] === Prefix.leases &&
+      parseLeases(line.split('\t')[1]).some(({ timer, mark }) => timer === job && mark !== 'waiting'),
+  );
 }
 
 /** The key of a timer contains its due time, and a job has its id under a second key. This joins them by number. */
@@ -89,10 +117,15 @@ function timerChanges({ writes }: Change, shiftMs: number): Map<number, { was?: 
   return timers;
 }
 
-/** Whether two values of a key are the same. A timer only exists or not. */
+/** Whether two values of a key are the same, including the order of their parts. A timer only exists or not. */
 export function isSame(id: string, a: string | undefined, b: string | undefined): boolean {
-  if (a === b || a === undefined || b === undefined) return a === b;
-  return !isRow(id) || (shapeOf(a) === shapeOf(b) && isDeepStrictEqual(storedRow(a), storedRow(b)));
+  return isRow(id) ? a === b : (a === undefined) === (b === undefined);
+}
+
+/** Like {@link isSame}, but ignores the order, which a stored default or a pending migration can change. */
+function isAlike(id: string, a: string | undefined, b: string | undefined): boolean {
+  if (!isRow(id) || a === b || a === undefined || b === undefined) return isSame(id, a, b);
+  return shapeOf(a) === shapeOf(b) && isDeepStrictEqual(storedRow(a), storedRow(b));
 }
 
 interface Link {
@@ -113,12 +146,16 @@ export function editsInForce(id: string, edits: readonly Edit[]): Edit[] {
     const { was, is, undoes } = edit;
     const previous = at === 0 ? was : edits[at - 1]!.is;
     if (!isSame(id, previous, was))
-      top = { edit: { call: undefined, isChosen: false, was: previous, is: was }, below: top };
-    if (edit.call?.command === REWRITING && isSame(id, was, is)) return;
+      top = {
+        edit: { call: undefined, isChosen: false, was: previous, is: was, point: edit.point },
+        below: top,
+      };
+    // An ordinary call can also store a default, or a row in another shape.
+    if ((edit.call?.command === REWRITING ? isAlike : isSame)(id, was, is)) return;
+    const undoneIf = (matches: typeof isSame): Link | undefined =>
+      links.find((each) => undoes!.has(each.edit.call!.id) && matches(id, each.edit.was, is));
     const undone =
-      undoes === undefined || edit.isChosen
-        ? undefined
-        : links.find((each) => undoes.has(each.edit.call!.id) && isSame(id, each.edit.was, is));
+      undoes === undefined || edit.isChosen ? undefined : (undoneIf(isSame) ?? undoneIf(isAlike));
     links.push({ edit, below: top });
     top = undone === undefined ? links.at(-1) : undone.below;
   });

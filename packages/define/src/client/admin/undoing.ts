@@ -1,5 +1,7 @@
+import type { RecordedDefault } from '../../definition/catalog.js';
 import { shapeOf, storedRow } from '../../handlers/rows.js';
-import { isRow, type Histories } from '../../history/key-histories.js';
+import { fieldsToUndo } from '../../history/field-merge.js';
+import { isRow, isSame, type Edit, type Histories } from '../../history/key-histories.js';
 import { rowDigest } from '../../history/row-digest.js';
 import type { Reversal } from '../../history/undo-plan.js';
 import type { Inspection, Undo, UndoneRow, UndoneTimer } from '../../wire/repair.js';
@@ -7,32 +9,71 @@ import type { Inspection, Undo, UndoneRow, UndoneTimer } from '../../wire/repair
 /** The node migrates one request's rows in the ring's thread. */
 const MAX_REQUEST_CHARS = 64 * 1024;
 const MAX_REQUEST_ROWS = 500;
+/** A call has no room for the names of the fields if they and their row are larger. The whole row is then compared. */
+const MAX_FIELDS_BYTES = 990_000;
 
-/** Replaces the stored rows in the histories by the rows that handlers would see today. */
-export async function upgradeRows(
-  { edits }: Histories,
-  ask: (inspection: Inspection) => Promise<{ lines: string }>,
-): Promise<void> {
-  const upgraded = new Map<string, Map<string, string>>();
-  const tableOf = (id: string): string => id.slice(1, id.indexOf('/'));
-  const rowEdits = [...edits].filter(([id]) => isRow(id));
-  for (const [id, all] of rowEdits) {
-    const texts = upgraded.get(tableOf(id)) ?? new Map<string, string>();
-    upgraded.set(tableOf(id), texts);
-    for (const { was, is } of all)
-      for (const text of [was, is]) if (text !== undefined) texts.set(text, text);
-  }
-  for (const [table, texts] of upgraded)
-    for (const batch of batchesOf([...texts.keys()])) {
-      const rows = batch.map((text) => [storedRow(text), shapeOf(text)] as const);
-      const lines = (await ask({ kind: 'upgrade', table, rows })).lines.split('\n');
-      batch.forEach((text, at) => lines[at] === text || texts.set(text, lines[at]!));
+type Ask = (inspection: Inspection) => Promise<{ lines: string }>;
+
+/** The part of a reversal that the node needs. */
+export type Reversing = Pick<Reversal, 'id' | 'was' | 'is' | 'undoes'> & Partial<Pick<Reversal, 'isByField'>>;
+
+/** Adds an edit to each row and timer that has changed in a gap of the archive, or after its end. */
+export async function catchUp({ edits, defaults }: Histories, ask: Ask): Promise<void> {
+  for (const ids of batchesOf([...edits.keys()]))
+    while (ids.length > 0) {
+      const lines = (await ask({ kind: 'present', ids })).lines.split('\n');
+      ids.splice(0, lines.length).forEach((id, at) => {
+        const [was, is] = [edits.get(id)!.at(-1)!.is, lines[at] || undefined];
+        if (isSame(id, was, is)) return;
+        edits.get(id)!.push({ call: undefined, isChosen: false, was, is, point: defaults.point });
+      });
     }
-  for (const [id, all] of rowEdits) {
-    const texts = upgraded.get(tableOf(id))!;
-    for (const edit of all)
-      [edit.was, edit.is] = [edit.was && texts.get(edit.was), edit.is && texts.get(edit.is)];
+}
+
+/** Replaces each stored row in the histories by the row that handlers would see today, if no call had changed it. */
+export async function upgradeRows({ edits, defaults }: Histories, ask: Ask): Promise<void> {
+  /** By table and missed defaults, the versions that have each text. */
+  const groups = new Map<string, Map<readonly RecordedDefault[] | undefined, Map<string, Version[]>>>();
+  const sides: (readonly [Edit, was: Version, is: Version])[] = [];
+  for (const [id, all] of edits) {
+    if (!isRow(id)) continue;
+    const table = id.slice(1, id.indexOf('/'));
+    const versionOf = (text: string | undefined, point: number): Version => {
+      const version = { text };
+      if (text === undefined) return version;
+      const lists = entryOf(groups, table, () => new Map());
+      const texts = entryOf(lists, defaults.since(point, table), () => new Map());
+      entryOf(texts, text, () => []).push(version);
+      return version;
+    };
+    let last: Version | undefined;
+    all.forEach((edit, at) => {
+      const was = last !== undefined && last.text === edit.was ? last : versionOf(edit.was, edit.point);
+      // The present row has missed nothing.
+      last = versionOf(edit.is, at === all.length - 1 ? defaults.point : edit.point);
+      sides.push([edit, was, last]);
+    });
   }
+  for (const [table, lists] of groups)
+    for (const [missed = [], texts] of lists)
+      for (const batch of batchesOf([...texts.keys()])) {
+        const rows = batch.map((text) => [storedRow(text), shapeOf(text)] as const);
+        const lines = (await ask({ kind: 'upgrade', table, rows, defaults: missed })).lines.split('\n');
+        batch.forEach((text, at) => {
+          if (lines[at] !== text) for (const version of texts.get(text)!) version.text = lines[at];
+        });
+      }
+  for (const [edit, was, is] of sides) [edit.was, edit.is] = [was.text, is.text];
+}
+
+/** A row between two edits. */
+interface Version {
+  text: string | undefined;
+}
+
+function entryOf<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
+  if (!map.has(key)) map.set(key, create());
+  return map.get(key)!;
 }
 
 function* batchesOf(texts: readonly string[]): Generator<string[], void> {
@@ -49,12 +90,17 @@ function* batchesOf(texts: readonly string[]): Generator<string[], void> {
   if (batch.length > 0) yield batch;
 }
 
-export function undoOf(reversals: readonly Pick<Reversal, 'id' | 'was' | 'is' | 'undoes'>[]): Undo {
+export function undoOf(reversals: readonly Reversing[]): Undo {
   const rows: UndoneRow[] = [];
   const timers: [number, UndoneTimer | null][] = [];
-  for (const { id, was, is } of reversals)
+  for (const { id, was, is, isByField } of reversals)
     if (!isRow(id)) timers.push([Number(id.slice(1)), JSON.parse(is ?? 'null') as UndoneTimer | null]);
-    else
-      rows.push(is === undefined ? [id, rowDigest(was)] : [id, rowDigest(was), storedRow(is), shapeOf(is)]);
+    else if (is === undefined) rows.push([id, rowDigest(was)]);
+    else {
+      const row = [id, rowDigest(was), storedRow(is), shapeOf(is)] as const;
+      const fields = isByField === true ? fieldsToUndo(was, is) : undefined;
+      const fits = fields !== undefined && Buffer.byteLength(is + JSON.stringify(fields)) <= MAX_FIELDS_BYTES;
+      rows.push(fits ? [...row, fields] : row);
+    }
   return { rows, timers, undoes: [...new Set(reversals.flatMap(({ undoes }) => undoes ?? []))] };
 }

@@ -138,9 +138,22 @@ export class EngineClock {
     const { started, now, isTimeProvisional } = this.owner.machine();
     if (isTimeProvisional) return now;
     const { earliest } = this.walls.range;
-    if (started || earliest > -Infinity) return Math.max(now, earliest);
+    if (started || earliest > -Infinity) {
+      const time = Math.max(now, earliest);
+      return time + this.ownLeadOver(time);
+    }
     const times = [...this.walls.times.values()];
     return times.length > 0 ? Math.min(...times) : this.ports.Clock.wall();
+  }
+
+  /**
+   * Returns how far this node's wall clock is ahead of a time, if the delay of the readings can explain that, or else 0.
+   * Readings always look behind. By them alone, a call would get a time before the moment at which it was sent.
+   */
+  private ownLeadOver(time: number): number {
+    const wall = this.ports.Clock.wall();
+    const isClose = wall <= this.walls.range.latest + DEAD_BAND_MS && wall <= time + 2 * DEAD_BAND_MS;
+    return isClose ? Math.max(0, wall - time) : 0;
   }
 
   /** How far the clock is behind the majority. Negative if it is ahead. */
@@ -164,6 +177,8 @@ export class EngineClock {
     this.checkTimer.start(CHECK_INTERVAL_MS);
     const isOld = this.ports.Clock.now() >= this.polledAt + POLL_INTERVAL_MS;
     if (this.walls.hasStepped || (this.clock.running && (isOld || this.needsStep))) this.refresh();
+    const leadMs = this.clock.running ? this.ownLeadOver(this.clock.read()) : 0;
+    if (leadMs > 0) this.clock.slew(leadMs);
     this.show();
   }
 

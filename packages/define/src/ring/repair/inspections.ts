@@ -11,7 +11,7 @@ import { withRecordedDefaults } from '../../definition/recorded-defaults.js';
 import { valueTypeOf } from '../../definition/value-types.js';
 import { mergingLoad } from './amendments.js';
 import { MAX_REASON_CHARS, search, searchUnfit } from './search.js';
-import { upgradedRows } from './undo.js';
+import { presentValues, upgradedRows } from './undo.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { readRow } from '../../handlers/fitting.js';
 import { SLICE_MS } from '../../handlers/query-job.js';
@@ -34,7 +34,7 @@ import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 /** Each snapshot keeps the table's old pages in memory. */
 const MAX_SNAPSHOTS = 4;
 
-type Reading = Inspection & { kind: 'get' | 'find' | 'unfit' | 'try' | 'tryAmend' | 'upgrade' };
+type Reading = Inspection & { kind: 'get' | 'find' | 'unfit' | 'try' | 'tryAmend' | 'upgrade' | 'present' };
 type Result = readonly [value: unknown, lines?: string];
 
 /** Answers an administrator's tools from this node's copy, also without quorum. It changes nothing. */
@@ -162,6 +162,7 @@ export class Inspections {
   private read(inspection: Reading, client: Client, transaction: Transaction): Result {
     if (inspection.kind === 'upgrade')
       return [undefined, upgradedRows(transaction, this.runtime.schemas, inspection)];
+    if (inspection.kind === 'present') return [undefined, presentValues(transaction, inspection.ids)];
     if (inspection.kind === 'try') return [this.tryLoad(inspection, client, transaction)];
     if (inspection.kind === 'tryAmend')
       return [this.tryLoad(mergingLoad(transaction, this.runtime.schemas, inspection), client, transaction)];
@@ -223,7 +224,7 @@ export class Inspections {
 }
 
 function isReading(inspection: Inspection): inspection is Reading {
-  return ['get', 'find', 'unfit', 'try', 'tryAmend', 'upgrade'].includes(inspection?.kind);
+  return ['get', 'find', 'unfit', 'try', 'tryAmend', 'upgrade', 'present'].includes(inspection?.kind);
 }
 
 function responseOf(work: () => Result): InspectResponse {
