@@ -95,24 +95,24 @@ export class ModelledHistory {
     assert.equal(this.rows.size, 60);
   }
 
-  private async kill(): Promise<void> {
+  async kill(): Promise<void> {
     await this.work(3, () => this.c.kill(2));
     await this.restart(2);
   }
 
-  private async partition(): Promise<void> {
+  async partition(): Promise<void> {
     await this.work(2, () => this.c.partition([1, 2], [3]));
     this.c.heal();
     await this.c.settled();
   }
 
-  private async wipe(): Promise<void> {
+  async wipe(): Promise<void> {
     await this.work(1, () => this.c.crash(3));
     this.c.disk(3).wipe();
     await this.restart(3);
   }
 
-  private async restore(): Promise<void> {
+  async restore(): Promise<void> {
     const { c } = this;
     const backup = c.node(1).backup()!;
     await this.abandoning(() => this.work(1));
@@ -123,7 +123,7 @@ export class ModelledHistory {
   }
 
   /** Nodes 2 and 3 accept calls that node 1 misses, and then lose their data for good. */
-  private async force(): Promise<void> {
+  async force(): Promise<void> {
     const { c } = this;
     c.partition([1], [2, 3]);
     await this.abandoning(() => this.call(2, this.plan(2, 3)));
@@ -138,7 +138,7 @@ export class ModelledHistory {
     await this.restart(3);
   }
 
-  private async shift(): Promise<void> {
+  async shift(): Promise<void> {
     const { c } = this;
     await this.work(3);
     for (const node of c.ids) c.stepClock(node, 3_600_000);
@@ -147,7 +147,7 @@ export class ModelledHistory {
     await this.work(2);
   }
 
-  private async migration(): Promise<void> {
+  async migration(): Promise<void> {
     await this.work(1);
     this.isMigrated = true;
     await this.site.deploy((node) => this.codeOn(node));
@@ -156,7 +156,7 @@ export class ModelledHistory {
     while ((await client.migrate()) !== 'done') await this.c.run(100);
   }
 
-  private async clear(): Promise<void> {
+  async clear(): Promise<void> {
     await this.fill(MANY_ROWS);
     const kept = this.c.random.pick([...this.rows.keys()]);
     const writes = [...this.rows].map(
