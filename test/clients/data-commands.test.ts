@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { defineEngine, table } from '@coterie/sdk/define';
-import { ROOT, temporaryFolder, type StreamServer } from '@coterie/test-support';
+import { temporaryFolder, type StreamServer } from '@coterie/test-support';
 import { pretending } from '@coterie/test-support/pretend';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
-import { Config, type Command } from '@oclif/core';
+import { runCommand } from './commands.js';
 import { runDuring, serve } from './simulated-node.js';
 
 const shop = defineEngine({
@@ -22,13 +21,11 @@ const UNCHANGED = ['1 desk', '2 desk', '3 lab'];
 
 describe('The command', () => {
   const pretend = pretending();
-  let config: Config;
   let c: SimulatedCluster;
   let server: StreamServer;
   let folder: string;
   let said: string[];
 
-  before(async () => void (config = await Config.load(import.meta.dirname)));
   beforeEach(async () => {
     c = cluster({ nodes: 3, plugins: [shop] });
     c.start();
@@ -50,14 +47,9 @@ describe('The command', () => {
 
   /** Runs a command on the table through node 1, without a terminal. */
   async function coterie(name: string, ...words: string[]): Promise<void> {
-    const module = pathToFileURL(join(ROOT, 'packages/cli/dist/commands', `${name}.js`)).href;
-    const { default: Type } = (await import(module)) as {
-      default: new (argv: string[], config: Config) => Command;
-    };
-    const command = new Type(['shop', 'users', ...words, '--run-dir', server.runDir], config);
-    command.log = command.logToStderr = (line = '') => void said.push(line);
     pretend(process.stdin, { isTTY: false });
-    await runDuring(c, () => command.run());
+    const all = ['shop', 'users', ...words, '--run-dir', server.runDir];
+    await runDuring(c, () => runCommand(`cli/dist/commands/${name}`, all, said));
   }
   const teams = (): Promise<string[]> => c.use(shop).teams();
 

@@ -254,6 +254,22 @@ describe('Among the files of a configuration', () => {
       assert.deepEqual(counts, [0, 1, 1, 0]);
     });
 
+    it('is refused for knet without a cipher only if its key file exists', async () => {
+      const plan = { found: [{ manifest: { name: 'knet', transports: ['knet'] } }] };
+      write('corosync.conf', `totem {\nversion: 2\ncluster_name: wire\n}\n${threeNodes}`);
+      const moved = (path: string): string => (path === '/etc/corosync/authkey' ? join(folder, 'key') : path);
+      const { existsSync, openSync } = fs;
+      pretend(fs, {
+        existsSync: (path: string) => existsSync(moved(path)),
+        openSync: (path: string, flags: number, mode?: number) => openSync(moved(path), flags, mode),
+      });
+      const plaintext = async (): Promise<string[]> =>
+        (await codesOf({ plan })).filter((code) => code.endsWith('PLAINTEXT'));
+      assert.deepEqual(await plaintext(), ['W PLAINTEXT']);
+      write('key', 'k'.repeat(256));
+      assert.deepEqual(await plaintext(), ['E PLAINTEXT']);
+    });
+
     it('gives way to a text that is checked in its place', async () => {
       write('corosync.conf', Buffer.from('ü', 'latin1'));
       assert.deepEqual(await codesOf({ options: { text: TEXT } }), []);

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { withLocalDependencies } from '../dist/install/local-dependencies.js';
+import { PackageManager } from '../dist/install/package-manager.js';
+import { addPlugins } from '../dist/install/plugins.js';
 import { packageJsonIn, requestOf } from '../dist/install/requests.js';
 import { vendorTarball } from '../dist/install/vendor-tarball.js';
 import { editPackageJson } from '../dist/package-json.js';
@@ -120,6 +123,18 @@ describe('The local dependencies of an added tarball', () => {
       assert.throws(() => add(plugin('prices', '2.0.0'), second), conflict);
       assert.throws(() => add(plugin('prices', '2.0.0'), plugin('tax', '1.0.0')), conflict);
       assert.deepEqual(add(plugin('prices', '2.0.0'), plugin('tax', '2.0.0')), ['2.0.0']);
+    });
+
+    it('reach the package manager through "plugins add" only if they do not conflict', () => {
+      const run = mock.method(PackageManager.prototype, 'run', () => assert.fail('it has been started'));
+      try {
+        for (const version of ['1.0.0', '2.0.0']) money(version);
+        add(plugin('tax', '1.0.0'));
+        assert.throws(() => addPlugins(folder, [plugin('prices', '2.0.0')]), /only one version of money/);
+        assert.throws(() => addPlugins(folder, [plugin('prices', '1.0.0')]), /it has been started/);
+      } finally {
+        run.mock.restore();
+      }
     });
 
     it('replace a library of the project itself only if the command names the new one', () => {

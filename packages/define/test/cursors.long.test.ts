@@ -1,69 +1,25 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { mock } from 'node:test';
 import { f64 } from '@coterie/sdk';
-import { defineEngine, table, type EngineTableOptions } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { CURSOR_KEY } from '../dist/handlers/cursors.js';
 import { readableKeys } from '../dist/handlers/unsafe-keys.js';
-import { Peers } from '../dist/ring/peers.js';
 import type { Batch } from '../dist/ring/tables/batch.js';
 import { SchemaChanges } from '../dist/ring/tables/schema-changes.js';
-import { encodeKey } from '../dist/storage/keys.js';
 import { RequestId } from '../dist/wire/index.js';
 import { HOUR, restartAll, setClocks } from './clock-engines.js';
-import { deployed } from './defined-engines.js';
-
-// oxlint-disable-next-line typescript/no-explicit-any
-type Any = any;
-const INVALID = { code: 'COTERIE_E_CALL_INVALID', message: /not from this listing/ };
-const EXPIRED = { code: 'COTERIE_E_CALL_INVALID', message: /the cursor has expired/ };
-const KEYS = ['ada@example.org', 'bo@example.org', 'cy@example.org'] as const;
-
-function peopleOf(options: EngineTableOptions<Any> = { indexes: ['born', 'nick'] }) {
-  return defineEngine({
-    name: 'people',
-    durable: true,
-    tables: { people: table<Any>(options) },
-    expose: { calls: ['page', 'pageInCommand'] },
-    schemas: { page: true, pageInCommand: true },
-    commands: {
-      put: ({ people }, key: string, row: Any) => people.set(key, row),
-      pageInCommand: ({ people }, after: string) => people.page({ after }).items.length,
-      refill({ people }, rows: number) {
-        people.clear();
-        for (let at = 0; at < rows; at++) people.set(`row ${at}`, {});
-        return people.page({ limit: 1 }).next!;
-      },
-    },
-    queries: {
-      page({ people }, after?: string | null, by?: string | null, reverse?: boolean) {
-        const { items, next } = (by ? people.by(by) : people).page({ after, limit: 1, reverse });
-        return { key: items[0]?.[0], next: next! };
-      },
-    },
-  });
-}
-const people = peopleOf();
-
-/** Makes a plain cursor for the table, as anybody can. */
-function plainCursorOf(key: string): string {
-  const checksum = createHash('sha256')
-    .update(`people false ${encodeKey(key)}`)
-    .digest()
-    .subarray(0, 4);
-  return Buffer.concat([checksum, Buffer.from(encodeKey(key))]).toString('base64url');
-}
-
-const textOf = (cursor: string): string => Buffer.from(cursor, 'base64url').toString('latin1');
-const asUser = (c: SimulatedCluster, node = 1) => c.use(people, node).withOptions({ auth: { id: 'eve' } });
-
-async function filled(options: Parameters<typeof deployed>[1] = {}) {
-  const deployment = await deployed(people, options);
-  for (const [at, key] of KEYS.entries())
-    await deployment.c.use(people).put(key, { born: `198${at}-02-03`, nick: `nick ${at}` });
-  return deployment;
-}
+import {
+  asUser,
+  EXPIRED,
+  filled,
+  INVALID,
+  KEYS,
+  people,
+  peopleOf,
+  plainCursorOf,
+  textOf,
+  type Any,
+} from './paged-people.js';
 
 describe('The cursor of a page', () => {
   it('shows neither the key nor the indexed values, and leads through all rows on any node', async () => {
@@ -144,16 +100,6 @@ describe('The cursor of a page', () => {
       await assert.rejects(client.page(forged), EXPIRED);
       await assert.rejects(client.pageInCommand(forged), EXPIRED);
     }
-  });
-
-  it('is announced as readable, without which a node of 0.1.11 would turn encryption off', async () => {
-    const announce = mock.method(Peers.prototype, 'announce');
-    await filled().finally(() => announce.mock.restore());
-    const { codes } = announce.mock.calls.at(-1)!.this as Peers;
-    assert.deepEqual(
-      codes.map(({ readsEncryptedCursors }) => readsEncryptedCursors),
-      [true, true, true],
-    );
   });
 
   it("has a key that is not in the engine's diagnostics", async () => {

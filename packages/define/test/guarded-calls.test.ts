@@ -97,15 +97,45 @@ describe('The error of a refinement that throws', () => {
   });
 });
 
+describe('The result of an exposed call', () => {
+  it('lacks the entries whose keys fit no pattern for an end user, and is whole for a program', async () => {
+    const whole = { 'tag-colour': 'red', passwordHash: 'x' };
+    const engine = defineEngine({
+      name: 'tags',
+      tables: {},
+      schemas: { inCommand: [], inQuery: [] },
+      returns: Object.fromEntries(
+        ['inCommand', 'inQuery'].map((name) => [
+          name,
+          { type: 'object', patternProperties: { '^tag-': {} } },
+        ]),
+      ),
+      expose: { calls: ['inCommand', 'inQuery'] },
+      commands: { inCommand: () => whole },
+      queries: { inQuery: () => whole },
+    });
+    const program = (await started([engine], { nodes: 1 })).use(engine);
+    const user = program.withOptions({ auth: { id: 'ann' } });
+    for (const call of ['inCommand', 'inQuery'] as const)
+      assert.deepEqual([await user[call](), await program[call]()], [{ 'tag-colour': 'red' }, whole]);
+  });
+});
+
 describe('A service in the node of an action', () => {
   class Letter {
     readonly to = 'ada';
   }
-  const Mailer = token<{ send(letter: { to: string }): string }>('Mailer');
-  const mailer = provide(Mailer, { useValue: { send: ({ to }) => to } });
+  interface Post {
+    send(letter: { to: string }): string;
+    each(callback: (letter: { to: string; sentAt?: number }) => unknown): number;
+  }
+  const Mailer = token<Post>('Mailer');
+  const mailer = provide(Mailer, {
+    useValue: { send: ({ to }) => to, each: (callback) => [{ to: 'ada' }].filter(callback).length },
+  });
 
   /** Returns the result of the work, or the code of its error. */
-  async function inAction(work: (service: { send(letter: object): unknown }) => unknown): Promise<unknown> {
+  async function inAction(work: (service: Post) => unknown): Promise<unknown> {
     let outcome: unknown;
     const engine = defineEngine({
       name: 'mail',
@@ -120,7 +150,7 @@ describe('A service in the node of an action', () => {
     c.actions.fake(engine, {
       async work(context) {
         try {
-          outcome = await work(context.mailer);
+          outcome = await work(context.mailer as unknown as Post);
         } catch (error) {
           outcome = (error as { code?: string }).code;
         }
@@ -134,5 +164,15 @@ describe('A service in the node of an action', () => {
   it('receives plain data, and no instance of a class', async () => {
     assert.equal(await inAction((service) => service.send({ to: 'ada' })), 'ada');
     assert.equal(await inAction((service) => service.send(new Letter())), 'COTERIE_E_SERVICE_VALUE');
+  });
+
+  it('receives a listener, and no predicate, even if that returns undefined for each row', async () => {
+    const seen: string[] = [];
+    const outcome = await inAction((service) => service.each(({ to }) => void seen.push(to)));
+    assert.deepEqual([typeof outcome, seen], ['number', ['ada']]);
+    assert.equal(
+      await inAction((service) => service.each((letter) => letter.sentAt && letter.sentAt < 5)),
+      'COTERIE_E_SERVICE_VALUE',
+    );
   });
 });

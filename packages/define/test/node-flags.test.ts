@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import type { Mock } from 'node:test';
 import { inheritedByProcess } from '../dist/workers/node-flags.js';
+import { PoolBench, restoreChildren } from './fake-children.js';
 
 describe('NODE_OPTIONS of a child process', () => {
   const { NODE_OPTIONS } = process.env;
 
   afterEach(() => {
+    restoreChildren();
     if (NODE_OPTIONS === undefined) delete process.env['NODE_OPTIONS'];
     else process.env['NODE_OPTIONS'] = NODE_OPTIONS;
   });
@@ -13,6 +17,13 @@ describe('NODE_OPTIONS of a child process', () => {
     process.env['NODE_OPTIONS'] = options;
     return inheritedByProcess(role).env['NODE_OPTIONS'];
   }
+
+  it('reaches the process that a job starts without its harmful flags', () => {
+    process.env['NODE_OPTIONS'] = '--input-type=module --no-warnings';
+    new PoolBench().submit('job');
+    const [, , { env }] = (spawn as Mock<typeof spawn>).mock.calls[0]!.arguments;
+    assert.equal(env?.['NODE_OPTIONS'], '--no-warnings');
+  });
 
   for (const harmful of [
     '--abort-on-uncaught-exception',

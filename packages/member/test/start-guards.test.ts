@@ -102,6 +102,16 @@ describe('The node of a member', () => {
         assert.deepEqual(await endsAfter(lists, true), ['leaves: it is closed']);
       });
 
+      it('stops if that name has moved to another host without being shared, unless it returns in time', async () => {
+        const elsewhere = (lookups: number): string[][] => Array.from({ length: lookups }, () => [OTHER]);
+        assert.match(
+          (await endsAfter(elsewhere(5))).join(),
+          /^fails: own\.test now stands only for 10\.0\.0\.9/,
+        );
+        dns['own.test'] = [HERE];
+        assert.deepEqual(await endsAfter([...elsewhere(4), [HERE], [OTHER]]), []);
+      });
+
       it('stops at once if the other replica may have started meanwhile', async () =>
         assert.match((await endsAfter([[], [HERE, OTHER]])).join(), /^fails: own\.test /));
     });

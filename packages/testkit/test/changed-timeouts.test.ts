@@ -17,3 +17,20 @@ describe('A reload on one node', () => {
       assert.deepEqual([ring.sequence > before, members], [formsRing, [1, 2, 3]]);
     });
 });
+
+describe('A node that is cut off', () => {
+  for (const [token, isEvicted] of [
+    [1000, true],
+    [4000, false],
+  ] as const)
+    it(`is ${isEvicted ? '' : 'not yet '}evicted by nodes with a token timeout of 1000 ms if its own is ${token} ms`, async () => {
+      const c = cluster({ nodes: 3, config: { totem: { token: 1000, token_coefficient: 0 } } });
+      c.write({ totem: { token } }, 3);
+      c.start();
+      await c.settled();
+      c.partition([1, 2], [3]);
+      const hasEvicted = (): boolean => !c.node(1).view!.members.includes(3);
+      assert.equal(await c.runUntil(hasEvicted, 4000), isEvicted);
+      assert.ok(await c.runUntil(hasEvicted));
+    });
+});
