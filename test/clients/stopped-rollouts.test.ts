@@ -8,12 +8,15 @@ import { runDuring, serve } from './simulated-node.js';
 
 type Tables = Readonly<Record<string, TableType<unknown, unknown>>>;
 
+const JOBS = 10;
 const User = z.object({ name: z.string(), tags: z.array(z.string()), credit: z.number().default(0) });
 const shopOf = (tables: Tables) =>
   defineEngine({
     name: 'shop',
     tables: tables as { users: TableType<object, string> },
+    actions: { send: () => Promise.resolve() },
     commands: {
+      queue: ({ after }) => void Array.from({ length: JOBS }, () => after(0, 'send')),
       fill: ({ users }) => void ['Ada', 'Bo'].map((name) => users.set(name, { name, tags: [], credit: 250 })),
     },
   });
@@ -24,7 +27,7 @@ async function restartedWith(tables: Tables) {
   let code = first;
   const c = cluster({
     nodes: 2,
-    config: { totem: { token_linger: 0 } },
+
     plugins: (id) => [id === 1 ? code : first],
   });
   c.start();
@@ -42,6 +45,21 @@ describe('A node with a changed schema', () => {
       users: table(User.extend({ team: z.string().default('lab') })),
     });
     assert.ok(await becomesReady());
+  });
+
+  it('leaves the jobs to the node with the earlier code only while it waits', async () => {
+    for (const [name, runsJobs] of [
+      [z.string().min(3), false],
+      [z.string().min(2), true],
+    ] as const) {
+      const { c } = await restartedWith({ users: table(User.extend({ name })) });
+      await c.use(first, 1).queue();
+      assert.ok(await c.runUntil(() => c.actions.runs.length === JOBS));
+      assert.equal(
+        c.actions.runs.some(({ node }) => node === 1),
+        runsJobs,
+      );
+    }
   });
 
   for (const [what, tables] of Object.entries<Tables>({

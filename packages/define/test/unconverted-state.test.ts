@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
+import { Peers } from '../dist/ring/peers.js';
 import { Hello } from '../dist/wire/index.js';
 import { deployed, logged, restart } from './defined-engines.js';
 import { stoppedWith, tally, tallyOf, v1 } from './stored-state.js';
@@ -23,12 +24,20 @@ describe('A node that meets a member with a state', () => {
   /** This code stands for such a member, because its announcements are altered. */
   const unconverted = tallyOf({ version: 2, gone: () => undefined });
 
+  const { get: unconvertedOf } = Object.getOwnPropertyDescriptor(Peers.prototype, 'unconverted') as {
+    get: () => number[];
+  };
+
   beforeEach(() => {
     const decode = Hello.decode.bind(Hello);
     mock.method(Hello, 'decode', (...args: Parameters<typeof decode>) => {
       const hello = decode(...args);
       if (hello.ok && hello.value.code.gone) Object.assign(hello.value.code, { isConverted: false });
       return hello;
+    });
+    // Such a member has the earlier release, so it does not object to itself. If it did, it would leave before the others look.
+    mock.getter(Peers.prototype, 'unconverted', function (this: Peers) {
+      return (Reflect.get(this, 'own') as { gone: boolean }).gone ? [] : unconvertedOf.call(this);
     });
   });
   afterEach(() => mock.reset());
@@ -47,7 +56,7 @@ describe('A node that meets a member with a state', () => {
     code.set(3, unconverted);
     await restart(c, 3);
     assert.deepEqual([held(c).slice(0, 2), await c.use(tally).add('a')], [[undefined, undefined], 2]);
-    assert.deepEqual(logged(c, /still has a "state"/), [3]);
+    assert.deepEqual(logged(c, /still has a "state"/), []);
   });
 });
 
