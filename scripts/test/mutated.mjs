@@ -222,8 +222,8 @@ export const MUTATED = {
   'packages/define/src/ring/reads/feed.ts': ['read-consistency'],
   'packages/define/src/ring/reads/safe-version.ts': ['read-consistency'],
   'packages/define/src/ring/reads/node-reads.ts#hasVersion,hold,jobOf,run': ['read-consistency'],
-  'packages/define/src/ring/live/watches.ts#constructor,changed,request,invalidate,run,begin,read,answered,postpone,track,hasMissed,keyOf':
-    ['live-consistency'],
+  'packages/define/src/ring/live/watches.ts#constructor,changed,resume,request,invalidate,run,begin,read,answered,deliver,postpone,track,hasMissed,keyOf':
+    ['live-consistency', 'live-turns'],
   'packages/define/src/ring/engine.ts#query,fence,delivered,mayAsk': ['query-modes', 'delivered-steps'],
   'packages/define/src/client/caller.ts#call,resultOf,subscribe': ['query-order'],
   'packages/define/src/ring/sender.ts#isCurrent,lease': ['read-consistency'],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { table, type EngineTable } from '@coterie/sdk/define';
 import { schemasOf } from '../dist/definition/table-schema.js';
 import { CURSOR_KEY, type CursorKey } from '../dist/handlers/cursors.js';
+import { EndUser } from '../dist/handlers/end-user.js';
 import { TableView } from '../dist/handlers/table-view.js';
 import { Transaction } from '../dist/handlers/transaction.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
@@ -33,7 +34,7 @@ function pagesOf(key: CursorKey | undefined, indexes = ['born', 'nick'], keys = 
   const tables = [{ ...entry, indexes: schema.indexes.map((index, id) => ({ ...index, id })) }];
   return ({ after, by, reverse, isUser, now = 0 }: Call = {}) => {
     const transaction = new Transaction(store, { tables, nextIndexId: 2, dropped: [] }, now, undefined);
-    if (isUser) transaction.auth = { id: 'eve' };
+    if (isUser) transaction.user = new EndUser({ id: 'eve' });
     const rows = new TableView(schema, () => transaction) as unknown as EngineTable<Row>;
     const { items, next } = (by ? rows.by(by) : rows).page({ after: after as string, limit: 1, reverse });
     return { key: items[0]?.[0], next: next! };

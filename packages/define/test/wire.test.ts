@@ -79,6 +79,11 @@ describe('the released messages of defineEngine', () => {
     { kind: 'begin', watch: 1, call: 'j["get"]' },
     '010000000000000000000000000000006a5b22676574225d',
   );
+  pin(
+    'WatchRequest',
+    { kind: 'begin', watch: 1, call: 'j[]', readsRepeats: true },
+    '010000000000000001000000000000006a5b5d',
+  );
   pin('WatchRequest', { kind: 'end', watch: 1 }, '01000000000000000000000000000000');
   pin('ScanRequest', { prefix: 'm', after: '', limit: 2 }, '020000000000000000000000000000006d09');
   pin('ScanRequest', { prefix: 'c', after: 'c', limit: 1 }, '01000000000000000000000000000000630963');

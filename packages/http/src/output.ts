@@ -18,6 +18,18 @@ export function encode(request: IncomingMessage, value: unknown): string {
   return isTyped(request) ? toTypedJson(value) : toPlainJson(value);
 }
 
+/** The texts of the results and events that many streams send, in plain and in typed JSON. */
+const sharedTexts = { plain: new WeakMap<object, string>(), typed: new WeakMap<object, string>() };
+
+/** Like {@link encode}, but serialises each object only once. Nobody may change the value. */
+export function encodeShared(request: IncomingMessage, value: unknown): string {
+  if (typeof value !== 'object' || value === null) return encode(request, value);
+  const texts = isTyped(request) ? sharedTexts.typed : sharedTexts.plain;
+  let text = texts.get(value);
+  if (text === undefined) texts.set(value, (text = encode(request, value)));
+  return text;
+}
+
 export function problemText(
   request: IncomingMessage,
   error: unknown,

@@ -21,9 +21,9 @@ export function addCall(tally: Tally, hasFailed: boolean, milliseconds: number):
   if (bucket >= 0) tally[3 + bucket]!.value++;
 }
 
-/** Returns undefined if the query has to run again, and so does not count yet. */
-export function hasFailed({ outcome }: Evaluation): boolean | undefined {
-  return outcome?.kind === 'answered' ? !isSuccess(outcome.answer) : undefined;
+/** Returns undefined if the query does not count, because it has to run again or has shared another run. */
+export function hasFailed({ outcome, isShared }: Evaluation): boolean | undefined {
+  return outcome?.kind === 'answered' && !isShared ? !isSuccess(outcome.answer) : undefined;
 }
 
 /** Counts the queries that run outside the ring's thread, and reports them to their node. */

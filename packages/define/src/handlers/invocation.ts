@@ -6,6 +6,7 @@ import type { WriteSet } from '../storage/write-set.js';
 import { addTimer } from '../storage/timer-queue.js';
 import { MAX_GIVE_UP_BYTES } from '../definition/action.js';
 import { isIdentity, type Identity } from '../definition/identity.js';
+import { EndUser } from './end-user.js';
 import { readValue, writeValue } from '../wire/values.js';
 import type { Handler, Version } from '../definition/version.js';
 import {
@@ -41,7 +42,7 @@ export interface Invocation {
   readonly handler: Handler;
   readonly args: unknown[];
   /** Undefined unless the call is for an end user. */
-  readonly auth: Identity | undefined;
+  readonly user: EndUser | undefined;
 }
 
 /**
@@ -82,13 +83,16 @@ export function resolve(
     const purpose = validation === 'replica' ? validation : auth && 'user';
     if (validation !== 'none' && handler.check !== undefined)
       args = handler.check(args, validation === 'lossless', purpose);
-    return { name, handler, args, auth };
+    return { name, handler, args, user: auth && new EndUser(auth) };
   } catch (error) {
     return invalid(`${title()}: ${describe(error).message}`);
   }
 }
 
-/** Returns undefined if the line has no identity, or a malformed one. */
+/**
+ * Returns undefined if the line has no identity, or a malformed one. Nothing that affects the result of a query may use
+ * this function: see {@link EndUser}.
+ */
 export function authOf(line: string): Identity | undefined {
   const text = identityIn(line);
   const auth = text === undefined ? undefined : attempt(() => readValue(text));

@@ -30,6 +30,8 @@ export interface Evaluation {
   readonly mustWait?: true;
   /** The keys that a live query has read. */
   readonly intervals?: readonly KeyInterval[];
+  /** Set if the handler has not run, because a run for another user has provided the result. */
+  readonly isShared?: true;
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { SettingValues } from '../definition/spec.js';
-import { failed, resolve } from './invocation.js';
+import { authOf, failed, resolve } from './invocation.js';
 import type { QueryEnvironment } from './remote-environment.js';
 import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from './read-set.js';
 import { STAMP } from '../storage/memory/directory.js';
@@ -10,7 +10,7 @@ import { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
 import { writeOwnAnswer } from '../wire/dated-json.js';
-import { success } from '../wire/index.js';
+import { isSuccess, success, withoutIdentity } from '../wire/index.js';
 import { checkValue, writeQuickly } from '../wire/values.js';
 import type { Version } from '../definition/version.js';
 import {
@@ -36,6 +36,8 @@ export class QueryRunner {
   private unsafeKeys = '';
   /** Undefined until a query needs the keys. */
   private sortedUnsafeKeys: string[] | undefined;
+  /** By their calls, the successful runs of end users' live queries on this view that hold for every user. */
+  private readonly common = new Map<string, Evaluation>();
 
   /** @param environment its `injected` may lack objects. A query that asks for one of them has no outcome. */
   constructor(
@@ -54,6 +56,7 @@ export class QueryRunner {
   open({ arena, root, now, section, unsafeKeys }: ReadView): void {
     if (unsafeKeys !== this.unsafeKeys) this.sortedUnsafeKeys = undefined;
     this.unsafeKeys = unsafeKeys;
+    if (this.common.size > 0) this.common.clear();
     // A later version can have its root at the same address.
     const stamp = root === 0 ? 0 : arena.word(root, STAMP);
     const isFirst = this.snapshot === undefined;
@@ -68,6 +71,14 @@ export class QueryRunner {
     if (!isFirst) this.end();
     this.snapshot = snapshot;
     this.stamp = stamp;
+  }
+
+  /** Returns the evaluation of a run for another end user, if that answers this query too. */
+  shared(line: string, mode: ReadMode): Evaluation | undefined {
+    if (mode !== 'watched' || this.common.size === 0) return undefined;
+    const evaluation = this.common.get(withoutIdentity(line));
+    // A program receives the result without the filter of `returns`, and a malformed identity is refused.
+    return evaluation && authOf(line) && evaluation;
   }
 
   /** @param before throws to fail the query */
@@ -94,9 +105,11 @@ export class QueryRunner {
     if (guard?.hasRefused === true) return MUST_WAIT;
     if (transaction.blocked !== undefined) return { outcome: { kind: 'waitsForIndex' } };
     const outcome = { kind: 'answered', answer } as const;
-    return read === undefined
-      ? { outcome }
-      : { outcome, intervals: cover(read.intervals, MAX_INTERVALS_OF_A_WATCH) };
+    if (read === undefined) return { outcome };
+    const intervals = cover(read.intervals, MAX_INTERVALS_OF_A_WATCH);
+    if (transaction.user?.mayMatter === false && isSuccess(answer))
+      this.common.set(withoutIdentity(line), { outcome, intervals, isShared: true });
+    return { outcome, intervals };
   }
 
   /**

@@ -72,12 +72,19 @@ export class Runtime {
     };
     // Without `expose`, a table or an injected object may have this name.
     if (version.exposed !== undefined)
-      Object.defineProperty(own, 'auth', { get: () => running().auth, enumerable: true });
+      Object.defineProperty(own, 'auth', { get: () => running().user?.identity, enumerable: true });
     // A spread would call the getters.
     const injected = Object.getOwnPropertyDescriptors(injectedForHandlers(version, environment));
-    for (const [key, token] of Object.entries(spec.inject ?? {}))
-      if (token === Logger && injected[key]?.value !== undefined)
-        injected[key] = { value: this.log.wrap(injected[key].value as Logger), enumerable: true };
+    for (const [key, token] of Object.entries(spec.inject ?? {})) {
+      const service: unknown = injected[key]?.value;
+      if (service === undefined) continue;
+      // A service may have learnt about users from a call hook, or may answer each caller differently.
+      const get = (): unknown => (this.transaction?.user?.mayBeKnown(), service);
+      injected[key] = {
+        ...(token === Logger ? { value: this.log.wrap(service as Logger) } : { get }),
+        enumerable: true,
+      };
+    }
     this.context = Object.freeze(Object.defineProperties(own, injected));
   }
 
@@ -135,12 +142,12 @@ export class Runtime {
 
   /** Like {@link answer}, without serialising. */
   result(invocation: Invocation): unknown {
-    this.transaction!.auth = invocation.auth;
+    this.transaction!.user = invocation.user;
     this.transaction!.args = invocation.args;
     const value = invoke(invocation, this.context);
     // An arrow function that ends with `set` returns the table.
     const result = value instanceof TableView ? undefined : value;
     const { checkResult } = invocation.handler;
-    return checkResult === undefined ? result : checkResult(result, invocation.auth !== undefined);
+    return checkResult === undefined ? result : checkResult(result, invocation.user !== undefined);
   }
 }

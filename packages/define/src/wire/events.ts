@@ -96,6 +96,12 @@ export const EventBatch = inSlots<EventBatch>(
 /** The client may have missed events. */
 export const Missed = Signal;
 
+/**
+ * Stands for the last successful result on this connection, even if the live query that it was sent to has ended. Only a
+ * live query with `readsRepeats` receives it.
+ */
+export const REPEATED_ANSWER = '';
+
 /** The next result of a live query. */
 export interface WatchResult {
   readonly watch: number;

@@ -90,13 +90,22 @@ export const Fence = inSlots<Fence>(
   ({ first, second }) => ({ fence: first, linearizable: second === 1 }),
 );
 
-/** Begins or ends the live query with this number. */
+/**
+ * Begins or ends the live query with this number. `readsRepeats` says that the client understands `REPEATED_ANSWER`. A
+ * client of 0.1.11 does not, and a node of 0.1.11 ignores the field.
+ */
 export type WatchRequest =
-  | { readonly kind: 'begin'; readonly watch: number; readonly call: string }
+  | { readonly kind: 'begin'; readonly watch: number; readonly call: string; readonly readsRepeats?: true }
   | { readonly kind: 'end'; readonly watch: number };
 export const WatchRequest = inSlots<WatchRequest>(
-  (request) => slots(request.watch, 0, request.kind === 'begin' ? request.call : ''),
-  ({ first: watch, text }) => (text === '' ? { kind: 'end', watch } : { kind: 'begin', watch, call: text }),
+  (request) =>
+    request.kind === 'begin'
+      ? slots(request.watch, request.readsRepeats ? 1 : 0, request.call)
+      : slots(request.watch),
+  ({ first: watch, second, text }) =>
+    text === ''
+      ? { kind: 'end', watch }
+      : { kind: 'begin', watch, call: text, ...(second === 1 && { readsRepeats: true }) },
 );
 
 /** The names of all events that the client wants. */

@@ -3,7 +3,7 @@ import { changed, isSame } from '../access/grants.js';
 import { onBehalfOf, type Principal } from '../access/principal.js';
 import type { Addition, StreamChange } from '../client/protocol.js';
 import { ANSWERED_REQUEST_BYTES, requestBytes } from '../footprint.js';
-import { encode, problemText } from '../output.js';
+import { encodeShared, problemText } from '../output.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 import type { EventStream } from './event-streams.js';
@@ -72,7 +72,7 @@ export class SharedStream {
   private add(subscriber: Subscriber, [number, typed, isSuspect]: Addition): void {
     const { stream } = this;
     const id = `id: ${subscriber.client}.${number}`;
-    const data = (value: unknown): string => `${id}\ndata: ${encode(stream.response.req, value)}`;
+    const data = (value: unknown): string => `${id}\ndata: ${encodeShared(stream.response.req, value)}`;
     try {
       const { topic, auth } = topicOf(typed);
       const cancel = subscribe(

@@ -4,7 +4,7 @@ import type { Grants } from '../access/grants.js';
 import type { Principal } from '../access/principal.js';
 import { SUSPECT_HEADER, type StreamChange, type Topic } from '../client/protocol.js';
 import { streamBytes } from '../footprint.js';
-import { encode, type Output } from '../output.js';
+import { encodeShared, type Output } from '../output.js';
 import { stopping } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
@@ -37,7 +37,7 @@ export class Streams {
    */
   openSingle(response: ServerResponse, sender: Principal, principal: Principal, topic: Topic): Promise<void> {
     const { req: request } = response;
-    const data = (value: unknown): string => `data: ${encode(request, value)}`;
+    const data = (value: unknown): string => `data: ${encodeShared(request, value)}`;
     return this.serve(response, sender, (stream) =>
       subscribe(this.engine, this.usage, principal, topic, SUSPECT_HEADER in request.headers, {
         result: (value) => stream.send(data(value), ''),

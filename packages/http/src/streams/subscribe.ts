@@ -7,6 +7,9 @@ import { Refusal } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 
+/** A loop with this property receives the same object as other such loops with an equal result, which saves parsing it. */
+const SHARES_RESULTS = Symbol.for('@coterie/sdk/sharesResults@1');
+
 /** Gets what a subscription yields, but never before `subscribe` has returned. */
 export interface Sink {
   result(value: unknown): void;
@@ -79,6 +82,7 @@ async function watch(
   releases: (() => void)[],
 ): Promise<void> {
   const results = (Reflect.get(engine.subscriber(principal), query) as Watchable).watch(...args);
+  Reflect.set(results, SHARES_RESULTS, true);
   releases.push(() => void results.return!());
   // Each result goes to the output at once, where it counts. A variable of the loop would keep it until the next one.
   const forward = ({ done, value }: IteratorResult<unknown>): boolean => {

@@ -5,8 +5,9 @@ import { WATCHES } from '../limits/refusals.js';
 import type { Ports } from '../ports.js';
 import type { Watcher } from '../queries.js';
 import { detached } from '../../storage/page.js';
-import { EventId, WatchResult, isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
+import { isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
+import { Outlet, type Recipient } from './outlet.js';
 import { cover, isCovered, type KeyInterval } from '../../handlers/read-set.js';
 
 /** The limits for one engine on one node. */
@@ -23,9 +24,8 @@ const WATCHES_PER_TURN = 256;
 const RETRY_MS = 100;
 
 /** A client's loop over a live query. */
-interface Subscriber {
-  readonly client: Client;
-  readonly number: number;
+interface Subscriber extends Recipient {
+  readonly outlet: Outlet<Subscriber>;
   readonly watch: Watch;
   /** The digest of the last result that was sent. Undefined before the first. */
   digest: string | undefined;
@@ -34,6 +34,7 @@ interface Subscriber {
 /** All equal live queries of this node. */
 interface Watch {
   readonly line: string;
+  /** Whoever has gone without a result for the longest time comes first. */
   readonly subscribers: Set<Subscriber>;
   reads: IntervalNode<Watch>[];
   /** Whether a subscriber has joined or caught up since the last run began. */
@@ -67,7 +68,7 @@ export interface WatchSource {
  * than what its client has seen on another node.
  */
 export class Watches {
-  private readonly byClient = new Map<Client, Map<number, Subscriber>>();
+  private readonly outlets = new Map<Client, Outlet<Subscriber>>();
   private readonly byLine = new Map<string, Watch>();
   private readonly tree = new IntervalTree<Watch>();
   private readonly dirty = new Set<Watch>();
@@ -76,6 +77,8 @@ export class Watches {
   /** The last change that each run has seen, the oldest first. A run that falls too far behind is removed. */
   private readonly seen = new Map<Watch, Change>();
   private lastChange: Change = { writes: [], total: 0, next: undefined };
+  /** The answers for many users are often equal, and comparing them is faster than hashing them. */
+  private lastHashed = { answer: '', digest: '' };
   private count = 0;
   private chars = 0;
   private readonly turn: Timer;
@@ -87,26 +90,25 @@ export class Watches {
   ) {
     this.turn = ports.Timers.timer(() => this.run());
     this.retry = ports.Timers.timer(() => {
-      if (source.isCurrent())
-        for (const subscriber of this.postponed) {
-          if (subscriber.client.behind) continue;
-          this.postponed.delete(subscriber);
-          this.request(subscriber.watch);
-        }
+      if (source.isCurrent()) this.resume();
       if (this.postponed.size > 0) this.retry.start(RETRY_MS);
     });
   }
 
   set(client: Client, request: WatchRequest): void {
     const { watch: number } = request;
-    const own = this.byClient.get(client) ?? new Map<number, Subscriber>();
-    this.byClient.set(client, own);
-    if (own.has(number)) this.end(own.get(number)!);
+    const outlet = this.outlets.get(client) ?? new Outlet<Subscriber>(client);
+    this.outlets.set(client, outlet);
+    const earlier = outlet.get(number);
+    if (earlier !== undefined) this.end(earlier);
     if (request.kind === 'end') return;
-    const { call: line } = request;
+    const { call: line, readsRepeats = false } = request;
     if (this.count >= MAX_WATCHES || this.chars + line.length > MAX_CHARS) {
       this.ports.Refusals?.report(WATCHES);
-      return send(client, number, invalid(`a node takes ${MAX_WATCHES} watches, with 32 MiB of arguments`));
+      return outlet.sendFailure(
+        number,
+        invalid(`a node takes ${MAX_WATCHES} watches, with 32 MiB of arguments`),
+      );
     }
     const watch = this.byLine.get(line) ?? {
       line,
@@ -115,18 +117,18 @@ export class Watches {
       isAwaited: true,
       phase: 'idle',
     };
-    const subscriber = { client, number, watch, digest: undefined };
+    const subscriber = { outlet, number, readsRepeats, watch, digest: undefined };
     this.byLine.set(line, watch);
     watch.subscribers.add(subscriber);
-    own.set(number, subscriber);
+    outlet.add(subscriber);
     this.count++;
     this.chars += line.length;
     this.request(watch);
   }
 
   drop(client: Client): void {
-    for (const subscriber of this.byClient.get(client)?.values() ?? []) this.end(subscriber);
-    this.byClient.delete(client);
+    for (const subscriber of this.outlets.get(client)?.all ?? []) this.end(subscriber);
+    this.outlets.delete(client);
   }
 
   /** @param writes lines from `writeLine`, or undefined if anything may have changed */
@@ -152,6 +154,14 @@ export class Watches {
     }
   }
 
+  private resume(): void {
+    const outlets = new Set(Array.from(this.postponed, ({ outlet }) => outlet));
+    const overdue = [...outlets].flatMap((outlet) => (outlet.client.behind ? [] : outlet.beginRound()));
+    for (const subscriber of [...overdue, ...this.postponed])
+      if (!subscriber.outlet.client.behind && this.postponed.delete(subscriber))
+        this.request(subscriber.watch);
+  }
+
   private request(watch: Watch): void {
     watch.isAwaited = true;
     if (watch.phase === 'idle') this.invalidate(watch);
@@ -174,8 +184,9 @@ export class Watches {
       const isCurrent = this.source.isCurrent();
       const served: Subscriber[] = [];
       for (const subscriber of watch.subscribers)
-        if (isCurrent && !subscriber.client.behind) served.push(subscriber);
-        else this.postpone(subscriber);
+        if (!isCurrent) this.postpone(subscriber);
+        else if (subscriber.outlet.admits(subscriber)) served.push(subscriber);
+        else this.passOver(subscriber);
       if (served.length === 0) continue;
       watch.phase = 'running';
       const hasNewcomer = served.some(({ digest }) => digest === undefined);
@@ -209,19 +220,42 @@ export class Watches {
     if (phase === 'ended') return;
     watch.phase = 'idle';
     const answer = outcome.kind === 'answered' ? outcome.answer : undefined;
-    const digest = answer && createHash('sha256').update(answer).digest('base64');
     for (const subscriber of served) {
       if (!subscribers.has(subscriber)) continue;
-      if (answer === undefined || subscriber.client.behind) {
+      if (answer !== undefined) this.deliver(subscriber, answer);
+      else {
+        subscriber.outlet.endTurn(subscriber);
         this.postpone(subscriber);
-        continue;
       }
-      const differs = digest !== subscriber.digest;
-      subscriber.digest = digest;
-      if (!isSuccess(answer)) this.end(subscriber);
-      if (differs) send(subscriber.client, subscriber.number, answer);
     }
     if (watch.isAwaited || (phase === 'stale' && answer !== undefined)) this.invalidate(watch);
+  }
+
+  private deliver(subscriber: Subscriber, answer: string): void {
+    const { outlet, watch } = subscriber;
+    const digest = this.digestOf(answer);
+    if (digest === subscriber.digest) return outlet.endTurn(subscriber);
+    if (!outlet.hasRoomFor(subscriber)) return this.passOver(subscriber);
+    if (!isSuccess(answer)) {
+      this.end(subscriber);
+      return outlet.sendFailure(subscriber.number, answer);
+    }
+    subscriber.digest = digest;
+    watch.subscribers.delete(subscriber);
+    watch.subscribers.add(subscriber);
+    outlet.endTurn(subscriber);
+    outlet.sendResult(subscriber, answer, digest);
+  }
+
+  private digestOf(answer: string): string {
+    if (answer !== this.lastHashed.answer)
+      this.lastHashed = { answer, digest: createHash('sha256').update(answer).digest('base64') };
+    return this.lastHashed.digest;
+  }
+
+  private passOver(subscriber: Subscriber): void {
+    subscriber.outlet.passOver(subscriber);
+    this.postpone(subscriber);
   }
 
   private postpone(subscriber: Subscriber): void {
@@ -236,9 +270,9 @@ export class Watches {
   }
 
   private end(subscriber: Subscriber): void {
-    const { client, number, watch } = subscriber;
+    const { outlet, watch } = subscriber;
     this.postponed.delete(subscriber);
-    this.byClient.get(client)!.delete(number);
+    outlet.delete(subscriber);
     this.count--;
     this.chars -= watch.line.length;
     watch.subscribers.delete(subscriber);
@@ -259,8 +293,4 @@ function hasMissed(intervals: readonly KeyInterval[], before: Change): boolean {
 function keyOf(write: string): string {
   const tab = write.indexOf('\t');
   return tab < 0 ? write : write.slice(0, tab);
-}
-
-function send(client: Client, watch: number, answer: string): void {
-  client.dispatch(EventId.watched, WatchResult, { watch, answer });
 }

@@ -90,7 +90,8 @@ export class RingLane implements Lane {
       const until = now + SLICE_MS;
       for (const numbered of this.queue) {
         const [{ line, mode }, number] = numbered;
-        const evaluation = runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
+        const evaluation =
+          runner.shared(line, mode) ?? runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
         results.push([numbered, evaluation, now, (now = Clock.now())]);
         if (now >= until) return;
       }
