@@ -1,7 +1,13 @@
 import type { IncomingMessage } from 'node:http';
 import { checkIdentity, parsePlainJson, type CallOptions, type Identity } from '@coterie/sdk/define';
 import { fromTypedJson } from '@coterie/sdk/portable';
-import { EXPIRES_HEADER, KEY_HEADER, TYPED_JSON, type CallEnvelope } from './client/protocol.js';
+import {
+  EXPIRES_HEADER,
+  KEY_HEADER,
+  LINEARIZABLE_HEADER,
+  TYPED_JSON,
+  type CallEnvelope,
+} from './client/protocol.js';
 import { MAX_BODY_BYTES, PEER_TIMEOUT_MS } from './limits.js';
 import { Refusal, invalidCall } from './problem.js';
 import { BODY_SIZE, REQUEST_TIME } from './refusals.js';
@@ -154,6 +160,14 @@ export function identityOf(auth: unknown): Identity {
   } catch (error) {
     throw invalidCall(400, (error as Error).message);
   }
+}
+
+/** @throws Refusal */
+export function isLinearizable({ headers }: IncomingMessage): boolean {
+  const value = headers[LINEARIZABLE_HEADER] ?? 'true';
+  if (value !== 'true' && value !== 'false')
+    throw new Refusal(400, `${LINEARIZABLE_HEADER} must be true or false`);
+  return value === 'true';
 }
 
 /** @param inBody a key that no header can carry @throws Refusal */

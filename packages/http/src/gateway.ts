@@ -22,6 +22,7 @@ import {
   callOf,
   decoded,
   idempotencyOf,
+  isLinearizable,
   readBody,
   refuseParameters,
 } from './call-request.js';
@@ -221,6 +222,7 @@ export class Gateway {
     const { accept = '' } = request.headers;
     const isLive = accept.includes(EVENT_STREAM) && (isQuery || !/application\/json|\*\/\*/.test(accept));
     if (isLive && !isQuery) throw new Refusal(406, `${method} is a command: only a query can be watched`);
+    const linearizable = isLinearizable(request);
     const live = await this.withText(exchange, async (text) => {
       const { args, auth: named, idempotencyKey } = callOf(text, request);
       const principal = withTrace(onBehalfOf(sender, named), request);
@@ -229,7 +231,10 @@ export class Gateway {
       const idempotency = isQuery ? undefined : idempotencyOf(request, idempotencyKey);
       if (SUSPECT_HEADER in request.headers) await engine.suspect(method, args, auth);
       if (isQuery)
-        return this.output.value(response, await engine.query(method, args, callOptionsOf(principal)));
+        return this.output.value(
+          response,
+          await engine.query(method, args, callOptionsOf(principal), linearizable),
+        );
       return this.output.value(
         response,
         await engine.commands.call(method, args, { ...idempotency, ...callOptionsOf(principal) }),

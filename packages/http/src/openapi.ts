@@ -1,5 +1,5 @@
 import type { EngineDescription } from '@coterie/sdk/define';
-import { EVENT_STREAM, PROBLEM_JSON } from './client/protocol.js';
+import { EVENT_STREAM, LINEARIZABLE_HEADER, PROBLEM_JSON } from './client/protocol.js';
 import { embedded } from './embedded-schema.js';
 
 const JSON_TYPE = 'application/json';
@@ -17,6 +17,13 @@ const ARGS = {
 const COMPONENTS = {
   securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
   parameters: {
+    Linearizable: {
+      name: LINEARIZABLE_HEADER,
+      in: 'header',
+      description:
+        "With false, the query relies on its node's lease instead of sending a message through the ring, which is faster.",
+      schema: { type: 'boolean', default: true },
+    },
     IdempotencyKey: {
       name: 'Idempotency-Key',
       in: 'header',
@@ -70,9 +77,10 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
         // With a second content type, generators would make the method a stream.
         const description = `The result. With "Accept: ${EVENT_STREAM}", as server-sent events: now, and after each change.`;
         const responses = responsesOf(description, result);
+        const parameters = [{ $ref: '#/components/parameters/Linearizable' }];
         paths[path] = {
-          get: { ...operation, parameters: [ARGS], responses },
-          post: { ...operation, operationId: `${id}.post`, requestBody: { content }, responses },
+          get: { ...operation, parameters: [ARGS, ...parameters], responses },
+          post: { ...operation, operationId: `${id}.post`, parameters, requestBody: { content }, responses },
         };
       } else {
         const parameters = [{ $ref: '#/components/parameters/IdempotencyKey' }];

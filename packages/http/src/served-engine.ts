@@ -91,12 +91,18 @@ export class ServedEngine {
   }
 
   /**
-   * Runs a linearizable query. One that has to wait for its user's turn passes its barrier meanwhile. Otherwise each few
-   * queries of a user would wait for the disks again.
+   * Runs a query. A linearizable one that has to wait for its user's turn passes its barrier meanwhile. Otherwise each
+   * few queries of a user would wait for the disks again.
    */
-  async query(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+  async query(
+    name: string,
+    args: readonly unknown[],
+    options: CallOptions,
+    linearizable = true,
+  ): Promise<unknown> {
     const { auth } = options;
     const { queries } = this;
+    if (!linearizable) return queries.call(name, args, { ...options, linearizable });
     if (auth === undefined || !queries.turns.isFull(auth.id)) return queries.call(name, args, options);
     const hasPassed = await this.ping().then(
       () => true,

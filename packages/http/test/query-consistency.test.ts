@@ -87,8 +87,9 @@ describe('The connections to a served engine', () => {
     return sent!;
   }
 
-  it('make queries and pings linearizable, but not the report of a suspect call', async () => {
+  it('make queries and pings linearizable, but neither a query that declines it nor the report of a suspect call', async () => {
     assert.equal(await sentBy((engine) => engine.query('size', [], {})), '^j["size"]');
+    assert.equal(await sentBy((engine) => engine.query('size', [], {}, false)), 'j["size"]');
     assert.equal(await sentBy((engine) => engine.ping()), '^j[""]');
     assert.equal(await sentBy((engine) => engine.suspect('size', [1], undefined)), 'j["$suspect","size",1]');
   });

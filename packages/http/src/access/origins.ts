@@ -1,11 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { invalidArgument } from '@coterie/sdk/portable';
-import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, USER_HEADER } from '../client/protocol.js';
+import {
+  EXPIRES_HEADER,
+  KEY_HEADER,
+  LINEARIZABLE_HEADER,
+  SUSPECT_HEADER,
+  USER_HEADER,
+} from '../client/protocol.js';
 import { Refusal } from '../problem.js';
 
 const PREFLIGHT = {
   'access-control-allow-methods': 'GET, POST',
-  'access-control-allow-headers': `authorization, content-type, traceparent, tracestate, baggage, sentry-trace, ${KEY_HEADER}, ${EXPIRES_HEADER}, ${SUSPECT_HEADER}, ${USER_HEADER}`,
+  'access-control-allow-headers': `authorization, content-type, traceparent, tracestate, baggage, sentry-trace, ${KEY_HEADER}, ${EXPIRES_HEADER}, ${LINEARIZABLE_HEADER}, ${SUSPECT_HEADER}, ${USER_HEADER}`,
   'access-control-max-age': '7200',
 };
 

@@ -20,16 +20,8 @@ import { Subscriptions } from './subscriptions.js';
 
 export { RemoteError, type RemoteOptions };
 
-/** Every query over HTTP is linearizable, and none is inline. */
-const CALL_OPTIONS = [
-  'auth',
-  'timeout',
-  'idempotencyKey',
-  'idempotencyExpires',
-  'linearizable',
-  'inline',
-  'trace',
-];
+/** No query over HTTP is inline, so that option has no effect. */
+const CALL_OPTIONS = ['auth', 'timeout', 'idempotencyKey', 'idempotencyExpires', 'inline', 'trace'];
 const REMOTE_OPTIONS = ['engine', 'urls', 'token', 'credentials', 'timeout', 'fetch'];
 /** How long calls wait for a new listener to be in place, so that it gets their events. */
 const MAX_LISTEN_WAIT_MS = 2000;
@@ -135,7 +127,7 @@ export function remote<D extends EngineDescription = EngineDescription>(
 
 /** A missing user would get the rights of the token. */
 function checked(options: CallOptions): CallOptions {
-  checkOptions(options, { signal: 'signal' }, false, CALL_OPTIONS);
+  checkOptions(options, { signal: 'signal', linearizable: 'flag' }, false, CALL_OPTIONS);
   if (!('auth' in options)) return options;
   if (typeof options.auth?.id !== 'string' || options.auth.id === '')
     throw invalidArgument('an identity is an object whose "id" is a string of 1 to 255 characters');

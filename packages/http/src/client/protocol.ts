@@ -10,6 +10,8 @@ export const KEY_HEADER = 'idempotency-key';
 export const EXPIRES_HEADER = 'idempotency-expires';
 /** Says that a node has stopped answering while it had this request. The request may be the cause. */
 export const SUSPECT_HEADER = 'coterie-suspect';
+/** With the value `false`, a query relies on its node's lease instead of sending a message through the ring. */
+export const LINEARIZABLE_HEADER = 'coterie-linearizable';
 /**
  * In a response, a digest of the sender's user. In a request, the user whose work it continues: any other is refused.
  */

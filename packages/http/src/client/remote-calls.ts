@@ -2,7 +2,7 @@ import type { CallOptions } from '@coterie/sdk/define';
 import { AttemptTimer } from './attempt-timer.js';
 import { backOff, type Nodes } from './nodes.js';
 import { fromTypedJson, onAbort, unlessAborted, withController } from './portable.js';
-import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
+import { EXPIRES_HEADER, KEY_HEADER, LINEARIZABLE_HEADER, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
 import { randomId } from './random-id.js';
 import { RemoteError, aborted, closed, invalid, isSuspect, serialised, unreachable } from './remote-error.js';
 import { textsOf } from './server-events.js';
@@ -23,7 +23,8 @@ interface Call {
   readonly body: string;
   /** Undefined if the client generates the key. */
   readonly ownKey: Record<string, string> | undefined;
-  readonly traceHeaders: Record<string, string>;
+  /** The headers that every attempt sends. */
+  readonly headers: Record<string, string>;
   readonly timeout: number;
   readonly binding: UserBinding;
   /** Aborts when nobody waits for the call any more. */
@@ -65,7 +66,10 @@ export class RemoteCalls {
     const call: Call = {
       name,
       ...requestOf(name, args, options),
-      traceHeaders: traceHeadersOf(options),
+      headers: {
+        ...traceHeadersOf(options),
+        ...(options.linearizable === false && { [LINEARIZABLE_HEADER]: 'false' }),
+      },
       timeout,
       binding: new UserBinding(),
       signal,
@@ -150,7 +154,7 @@ export class RemoteCalls {
           url,
           path,
           call.body,
-          { ...headers, ...call.traceHeaders },
+          { ...headers, ...call.headers },
           call.binding,
           controller.signal,
         );
