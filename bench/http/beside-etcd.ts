@@ -21,12 +21,13 @@ type Options = Readonly<Record<Option, string> & { before: readonly string[] }>;
 
 /** Calls a second, microseconds of CPU time for one call in the three nodes, and the latency in milliseconds. */
 type Round = Percentiles & { readonly rate: number; readonly cost: number };
+type Kind = 'put' | 'get' | 'getWithLease';
 type Run = () => Promise<Round>;
 
 const inParallel = (count: number, loop: (at: number) => Promise<void>): Promise<unknown> =>
   Promise.all(Array.from({ length: count }, (_, at) => loop(at)));
 
-function call(cluster: Cluster, at: number, kind: 'put' | 'get'): Promise<void> {
+function call(cluster: Cluster, at: number, kind: Kind): Promise<void> {
   // A row that does not change would not be replicated.
   VALUE.write(`${Math.random()}`);
   const writer = cluster.writers[at % NODES.length] as HttpWriter;
@@ -45,7 +46,7 @@ async function roundOf(cluster: Cluster, load: () => Promise<number[]>): Promise
   };
 }
 
-function measure(values: Options, cluster: Cluster, kind: 'put' | 'get' = 'put'): Promise<Round> {
+function measure(values: Options, cluster: Cluster, kind: Kind = 'put'): Promise<Round> {
   return roundOf(cluster, async () => {
     const durations: number[] = [];
     const end = performance.now() + 1000 * Number(values.seconds);
@@ -102,6 +103,10 @@ function casesOf(values: Options, name: string, cluster: Cluster): Record<string
   const cases: Record<string, Record<string, Run>> = {
     writes: { writes: () => measure(values, cluster) },
     reads: { 'linearizable reads': () => measure(values, cluster, 'get') },
+    leased: {
+      "reads with Coterie's lease, and etcd's linearizable reads": () =>
+        measure(values, cluster, 'getWithLease'),
+    },
     lone: { 'writes of a lone caller': () => measure({ ...values, writers: '1' }, cluster) },
     arrivals: Object.fromEntries(arrivals),
     watchers: name === 'Coterie' && values.watchers !== '0' ? watched : {},
@@ -129,6 +134,7 @@ export async function besideEtcd(values: Options): Promise<void> {
       // etcd has no just-in-time compiler.
       await measure(name === 'etcd' ? values : warmUp, cluster);
       if (name !== 'etcd' && values.loads.includes('reads')) await measure(warmUp, cluster, 'get');
+      if (name !== 'etcd' && values.loads.includes('leased')) await measure(warmUp, cluster, 'getWithLease');
     }
     for (const load of Object.keys(cases[0]![1])) {
       const rounds = new Map(cases.flatMap(([name, runs]) => (load in runs ? [[name, [] as Round[]]] : [])));

@@ -33,10 +33,15 @@ export class HttpWriter implements Writer {
     return this.post(this.api.get(key));
   }
 
-  private async post([path, value]: Post): Promise<void> {
+  /** etcd ignores the header, so its read is still linearizable. */
+  getWithLease(key: string): Promise<void> {
+    return this.post(this.api.get(key), ['Coterie-Linearizable: false']);
+  }
+
+  private async post([path, value]: Post, more: readonly string[] = []): Promise<void> {
     const socket = this.idle.pop() ?? open(this.port, this.idle);
     const body = JSON.stringify(value);
-    const headers = [...this.api.headers, `Content-Length: ${body.length}`];
+    const headers = [...this.api.headers, ...more, `Content-Length: ${body.length}`];
     await exchange(socket, `POST ${path}`, headers, body, (text) => {
       const [head, length] = /^[^]*?content-length: (\d+)[^]*?\r\n\r\n/i.exec(text) ?? [];
       return head !== undefined && text.length >= head.length + Number(length);
@@ -49,13 +54,15 @@ export class HttpWriter implements Writer {
   }
 }
 
+export function watch(port: number, key: string): Promise<Socket> {
+  return openStream(port, `/values/get?args=[%22${key}%22]`, AUTHORIZATION);
+}
+
 /** Resolves with the connection when the live query has its first result. */
-export async function watch(port: number, key: string): Promise<Socket> {
+export async function openStream(port: number, path: string, authorization: string): Promise<Socket> {
   const socket = open(port, []);
-  const headers = [AUTHORIZATION, 'Accept: text/event-stream'];
-  await exchange(socket, `GET /values/get?args=[%22${key}%22]`, headers, '', (text) =>
-    text.includes('data: '),
-  );
+  const headers = [authorization, 'Accept: text/event-stream'];
+  await exchange(socket, `GET ${path}`, headers, '', (text) => text.includes('data: '));
   return socket;
 }
 

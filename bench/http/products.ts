@@ -5,9 +5,9 @@ import { etcdArguments, freePorts } from '../locks/etcd.js';
 import { NODES } from '../locks/service.js';
 import { AUTHORIZATION, HttpWriter } from './connections.js';
 
-/** Copies the member's program to a folder in which it imports the packages of another checkout. */
+/** Copies the members' programs to a folder in which they import the packages of another checkout. */
 export function copyMember(folder: string, checkout: string): void {
-  for (const file of ['member.js', 'values.js'])
+  for (const file of ['member.js', 'values.js', 'chat-server.js', 'chat.js'])
     copyFileSync(join(import.meta.dirname, file), join(folder, file));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
