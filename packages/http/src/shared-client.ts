@@ -15,6 +15,8 @@ export class SharedClient {
   readonly turns: UserTurns;
   /** The view of {@link prompt} for each operator, because creating a view takes longer than making a call. */
   private readonly views = new Map<string | undefined, EngineClient>();
+  /** The same for queries that are not linearizable. */
+  private readonly leasedViews = new Map<string | undefined, EngineClient>();
 
   constructor(
     engine: EngineDescription,
@@ -42,13 +44,19 @@ export class SharedClient {
   }
 
   private viewFor(options: CallOptions): EngineClient {
+    const usesLease = options.linearizable === false;
     for (const name in options)
-      if (name !== 'operator' && (name !== 'trace' || options.trace !== undefined))
+      if (
+        name !== 'operator' &&
+        (name !== 'trace' || options.trace !== undefined) &&
+        (name !== 'linearizable' || !usesLease)
+      )
         return this.prompt.withOptions(options);
-    let view = this.views.get(options.operator);
+    const views = usesLease ? this.leasedViews : this.views;
+    let view = views.get(options.operator);
     if (view === undefined) {
-      if (this.views.size === MAX_VIEWS) this.views.clear();
-      this.views.set(options.operator, (view = this.prompt.withOptions(options)));
+      if (views.size === MAX_VIEWS) views.clear();
+      views.set(options.operator, (view = this.prompt.withOptions(options)));
     }
     return view;
   }

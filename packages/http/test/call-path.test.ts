@@ -236,6 +236,16 @@ describe('The client that requests share', () => {
     assert.equal(views, plain.length + 2 * further.length);
   });
 
+  it('reuses the view of a query that relies on the lease only for another such query', async () => {
+    const all = [
+      { operator: 'ada', linearizable: false },
+      { operator: 'ada' },
+      { operator: 'ada', linearizable: true },
+    ];
+    for (const options of [...all, ...all]) assert.deepEqual(await optionsFor(options), options);
+    assert.equal(views, 4);
+  });
+
   it("gives no call the trace of its operator's earlier call", async () => {
     await optionsFor({ operator: 'ada', trace: { traceparent: 't' } });
     assert.deepEqual(await optionsFor({ operator: 'ada' }), { operator: 'ada' });
