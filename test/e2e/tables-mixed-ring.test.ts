@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
-import { Deployment, type StartOptions } from '@coterie/test-support/members/deployment';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type * as Http from '@coterie/http/client';
+import type * as Sdk from '@coterie/sdk/define';
+import { ROOT } from '@coterie/test-support';
+import { Deployment, NAME, TOKEN, type StartOptions } from '@coterie/test-support/members/deployment';
 import { releasedProject } from '@coterie/test-support/projects/released';
 
 /** The query `differences` compares each index with what a scan of the rows gives. */
@@ -46,10 +52,36 @@ async function replace(deployment: Deployment, node: number, options: StartOptio
   await deployment.ready(node);
 }
 
+/** Has the local and remote clients of a checkout read a row on a node, and watch it with several equal live queries. */
+async function readWith(checkout: string, deployment: Deployment, node: number): Promise<void> {
+  const load = (name: string): Promise<unknown> =>
+    import(pathToFileURL(createRequire(join(checkout, 'package.json')).resolve(name)).href);
+  const { describeEngine, use } = (await load('@coterie/sdk/define')) as typeof Sdk;
+  const { remote } = (await load('@coterie/http/client')) as typeof Http;
+  const daemon = { runDir: deployment.runDir(node) };
+  await using local = use(await describeEngine({ name: NAME }, daemon), daemon);
+  await using distant = remote({
+    engine: NAME,
+    urls: [deployment.url(node)],
+    token: TOKEN,
+  });
+  const loops = [local, local, local, distant, distant].map((client) =>
+    (Reflect.get(client, 'get') as Sdk.Watchable).watch('watched'),
+  );
+  await Promise.all(loops.map((loop) => loop.next()));
+  for (const tenant of ['first', 'second']) {
+    const row = { tenant, paidAt: null, due: null, contact: { email: 'watched' } };
+    await local.call('put', [['watched', row]]);
+    for (const loop of loops) assert.deepEqual((await loop.next()).value, row);
+    assert.deepEqual(await distant.withOptions({ linearizable: false }).call('get', 'watched'), row);
+  }
+  await local.call('put', [['watched', null]]);
+}
+
 describe('A ring with the previous release', function () {
   this.timeout(600_000);
 
-  it('keeps each index equal to a rebuild, and its idempotency keys valid, in a rollout and a rollback', async () => {
+  it('keeps each index equal to a rebuild, its idempotency keys valid and all clients working, in a rollout and a rollback', async () => {
     const released = { checkout: await releasedProject(), source: sourceOf('omit') };
     const current = { source: sourceOf('first') };
     await Deployment.of('member', current.source, async (deployment) => {
@@ -99,6 +131,8 @@ describe('A ring with the previous release', function () {
       assert.deepEqual(await stamp(3, 'current', reordered), stampedAgain);
       await replace(deployment, 1, current);
       await writeAndCompare();
+      for (const checkout of [ROOT, released.checkout])
+        for (const node of [1, 2]) await readWith(checkout, deployment, node);
     });
   });
 });

@@ -50,9 +50,13 @@ export class Site {
 
   private constructor(readonly members: readonly Member[]) {}
 
-  static async start(count: number, engines: readonly Plugin[] = [counter, notes]): Promise<Site> {
+  static async start(
+    count: number,
+    engines: readonly Plugin[] = [counter, notes],
+    more: { thread?: 'worker' } = {},
+  ): Promise<Site> {
     const settings = { quorum: { handover_timeout: 100 } };
-    const members = await join.local(count, { engines, settings, log: () => undefined });
+    const members = await join.local(count, { engines, settings, log: () => undefined, ...more });
     await Promise.all(members.map(({ ready }) => ready));
     return new Site(members);
   }

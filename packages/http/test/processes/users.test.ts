@@ -11,6 +11,7 @@ import type { EngineClient } from '@coterie/sdk/define';
 import { PROBLEM_KEYS } from '@coterie/sdk/host';
 import { describeWith, program, until } from '@coterie/test-support';
 import { SignJWT } from 'jose';
+import { lobby } from './lobby.js';
 import { notes } from './notes.js';
 import { FULL, Site, counter } from './site.js';
 
@@ -52,9 +53,9 @@ describe('end users over HTTP', function () {
     site.serve(site.members[0]!.http({ engines: [notes], authenticate: own }));
 
   before(async () => {
-    site = await Site.start(2);
+    site = await Site.start(2, [counter, notes, lobby]);
     apis = site.members.map((member) =>
-      member.http({ engines: [notes, counter], authenticate, tokens: { full: FULL } }),
+      member.http({ engines: [notes, counter, lobby], authenticate, tokens: { full: FULL } }),
     );
     urls = await Promise.all(apis.map((api) => site.serve(api)));
   });
@@ -63,6 +64,83 @@ describe('end users over HTTP', function () {
     await Promise.all(clients.splice(0).map((client) => client.close()));
   });
   after(() => site.close());
+
+  for (const thread of ["the ring's thread", 'a query thread'])
+    describe(`who watch the same query in ${thread}`, () => {
+      let own: Site | undefined;
+      let url: string;
+      before(async () => {
+        if (thread === 'a query thread') own = await Site.start(1, [lobby], { thread: 'worker' });
+        url =
+          own === undefined
+            ? urls[0]!
+            : await own.serve(own.members[0]!.http({ engines: [lobby], authenticate }));
+      });
+      after(() => own?.close());
+
+      const USERS = Array.from({ length: 60 }, (_, at) => `user${'x'.repeat(at)}`);
+
+      /** Returns the text of the result that each user receives after a change. Every other user asks for typed JSON. */
+      async function resultsOf(query: string, topic: string): Promise<string[]> {
+        const leaving = new AbortController();
+        try {
+          const streams = await Promise.all(
+            USERS.map((user, at) => {
+              const accept = `text/event-stream${at % 2 === 0 ? '' : ', application/vnd.coterie+json'}`;
+              const headers = { authorization: `Bearer ${user}-1`, accept };
+              return fetch(`${url}/lobby/${query}`, { headers, signal: leaving.signal });
+            }),
+          );
+          await (own ?? site).members[0]!.use(lobby).put(topic);
+          return await Promise.all(
+            streams.map(async ({ body }) => {
+              let text = '';
+              for await (const part of body!.pipeThrough(new TextDecoderStream())) {
+                const [, result] = new RegExp(`data: (.*${topic}.*)\n`).exec((text += part)) ?? [];
+                if (result !== undefined) return result;
+              }
+              return assert.fail(text);
+            }),
+          );
+        } finally {
+          leaving.abort();
+        }
+      }
+
+      it('share the runs of a slow query, whose results are parsed and serialised once for each notation', async () => {
+        const [parse, stringify] = [mock.method(JSON, 'parse'), mock.method(JSON, 'stringify')];
+        const results = await resultsOf('topic', 'shared-topic');
+        const runs = new Set(results.map((text) => /"run":"(.*?)"/.exec(text)![1])).size;
+        // A batch of the query thread begins with two queries, and doubles.
+        assert.ok(runs <= 8, `${runs} runs`);
+        const countOf = (texts: unknown[]): number =>
+          texts.filter((text) => /shared-topic.*"run"|"run".*shared-topic/.test(String(text))).length;
+        const parsed = countOf(parse.mock.calls.map((call) => call.arguments[0]));
+        const serialised = countOf(stringify.mock.calls.map((call) => call.result));
+        assert.ok(parsed > 0 && parsed <= runs, `parsed ${parsed} times`);
+        // The run itself serialises its result too, and may do so in this thread.
+        assert.ok(serialised > 0 && serialised <= 3 * runs, `serialised ${serialised} times`);
+        results.forEach((text, at) => assert.match(text, at % 2 === 0 ? /1970-01-01/ : /"\$":"Date"/));
+      });
+
+      it('get their own results if the query reads `auth`', async () => {
+        const results = await resultsOf('greeting', 'own-topic');
+        assert.deepEqual(
+          results.map((text) => JSON.parse(text) as unknown),
+          USERS.map((user) => ({ topic: 'own-topic', user })),
+        );
+      });
+    });
+
+  it('see the command that another node has just answered, also if they rely on the lease', async () => {
+    const reader = remote<typeof lobby>({ engine: 'lobby', urls: [urls[0]!], token: 'ann-1' });
+    const writer = site.members[1]!.use(lobby);
+    clients.push(reader, writer);
+    for (let round = 0; round < 20; round++) {
+      await writer.put(`${round}`);
+      assert.equal((await reader.withOptions({ linearizable: false }).greeting()).topic, `${round}`);
+    }
+  });
 
   for (const kind of ['JWTs', 'opaque tokens', 'cookies'])
     describe(`with ${kind}`, () => {

@@ -17,6 +17,9 @@ import type { CallStatistics } from '../call-statistics.js';
 import { FairQueue } from '../../handlers/fair-queue.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 
+/** A run that has used up its slice still serves other users, up to this many. Slow queries would never be shared otherwise. */
+const MAX_RESULTS_OF_A_LATE_SLICE = 256;
+
 type Numbered = readonly [job: Job, number: number];
 type Result = readonly [Numbered, Evaluation, began: number, ended: number];
 type Thrown = Parameters<HandlerEnvironment['threw']>;
@@ -90,10 +93,10 @@ export class RingLane implements Lane {
       const until = now + SLICE_MS;
       for (const numbered of this.queue) {
         const [{ line, mode }, number] = numbered;
-        const evaluation =
-          runner.shared(line, mode) ?? runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
+        const shared = runner.shared(line, mode);
+        if (now >= until && (shared === undefined || results.length >= MAX_RESULTS_OF_A_LATE_SLICE)) return;
+        const evaluation = shared ?? runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
         results.push([numbered, evaluation, now, (now = Clock.now())]);
-        if (now >= until) return;
       }
     }, timeLimit);
     return results;
