@@ -27,7 +27,7 @@ function bare(): RequestListener {
 }
 
 async function member(): Promise<RequestListener> {
-  const [node] = await join.local(1, { engines: [chat], log: () => undefined });
+  const [node] = await join.local(1, { engines: [chat], thread: 'worker', log: () => undefined });
   await node!.ready;
   return node!.http({
     engines: [chat],
