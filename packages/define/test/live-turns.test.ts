@@ -17,11 +17,13 @@ describe('The live queries on one connection', () => {
   /** The connection is behind while it holds as many whole results as its capacity. */
   let connection: { unread: number; capacity: number; mostUnread: number };
   let client: object;
+  let beforeSlowAnswer: () => unknown;
 
   /** Each result contains the version, and its call unless that begins with "equal". */
   function ask(call: string, _linearizable: boolean, watcher: Watcher): void {
     const answer = success(`${version}${call.startsWith('equal') ? '' : ` ${call}`}`);
     const finish = (): void => {
+      if (call === 'slow') beforeSlowAnswer();
       watcher.read([['a', 'b']]);
       watcher.answer(call === 'blocked' ? { kind: 'waitsForIndex' } : { kind: 'answered', answer });
     };
@@ -51,6 +53,7 @@ describe('The live queries on one connection', () => {
   beforeEach(() => {
     [time, version, counts, last] = [new ManualTime(), 0, Array<number>(SUBSCRIBERS).fill(0), []];
     connection = { unread: 0, capacity: 5, mostUnread: 0 };
+    beforeSlowAnswer = () => undefined;
     let latest = '';
     client = {
       get behind() {
@@ -93,15 +96,10 @@ describe('The live queries on one connection', () => {
       assert.deepEqual([new Set(counts), connection.mostUnread], [new Set([50]), 1]);
     });
 
-  it('serve a slow query, although the others always fill the connection before it ends', () => {
+  it('serve a slow query, although the connection is always full when it ends', () => {
     subscribe((watch) => (watch === 0 ? 'slow' : `${watch}`));
-    time.advance(0);
-    for (let round = 0; round < 100; round++) {
-      write(9, Infinity);
-      // The client makes room for one result, just before the next round.
-      connection.unread = connection.capacity - 1;
-      write(1, Infinity);
-    }
+    beforeSlowAnswer = () => (connection.unread = connection.capacity);
+    write(500);
     assert.ok(Math.min(...counts) >= 3, counts.join());
   });
 
