@@ -41,7 +41,8 @@ export interface CallOptions<U = Identity> {
   readonly idempotencyExpires?: number | undefined;
   /**
    * If true, a query waits for a message through the ring, instead of relying on its node's lease. It then sees every
-   * command that has been answered even if the node's monotonic clock has stopped or jumped. Default: false.
+   * command that has been answered even if the node's monotonic clock has stopped or jumped. Default: false, but
+   * true for a `remote` client.
    */
   readonly linearizable?: boolean | undefined;
   /**
