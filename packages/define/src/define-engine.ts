@@ -89,10 +89,8 @@ export function defineEngine<
   CallsOf<C & Q> & WatchesOf<Q> & Migratable,
   E,
   U,
-  WithContext<
-    A,
-    ActionContext<WithContext<P, never>, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>
-  >
+  WithContext<A, never>,
+  ActionContext<WithContext<P, never>, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>
 >;
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;

@@ -478,13 +478,22 @@ export interface EngineDescription {
 declare const typed: unique symbol;
 
 /** The result of `defineEngine`. It is both a plugin and the description from which `use` creates a typed client. */
-export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown, Actions = unknown>
+export interface EngineDefinition<
+  S = unknown,
+  Calls = unknown,
+  E = unknown,
+  U = unknown,
+  Actions = unknown,
+  Context = unknown,
+>
   extends Plugin, EngineDescription {
   readonly [typed]?: {
     readonly calls: Calls;
     readonly events: E;
     readonly auth: U;
     readonly actions: Actions;
+    /** The context of the actions is kept apart, because a declaration file would repeat it for each action. */
+    readonly actionContext: Context;
   };
   /**
    * The engine's class. Pass it in the `engines` option of `definePlugin`, or use it to inspect the state in a test:
@@ -531,12 +540,15 @@ export type WithContext<H, Context> = {
   readonly [K in keyof H]: (context: Context, ...args: ArgumentsOf<H[K]>) => unknown;
 } & {};
 
-/** Adds `watch` to the client method of each query in `Q`. */
+/**
+ * Adds `watch` to the client method of each query in `Q`. Without the intersection, a declaration file would repeat all
+ * tables for each query.
+ */
 export type WatchesOf<Q> = {
   readonly [K in keyof Q]: Q[K] extends (context: never, ...args: infer A) => infer R
     ? Watchable<A, R>
     : never;
-};
+} & {};
 
 /** The client method of a query, which can also be watched as a live query. */
 export interface Watchable<Args extends unknown[] = unknown[], Result = unknown> {

@@ -1,4 +1,4 @@
-import type { ActionFakes } from '@coterie/define/internal';
+import type { ActionFakes, WithContext } from '@coterie/define/internal';
 import type { ActionContext, EngineDefinition } from '@coterie/sdk/define';
 
 /**
@@ -34,9 +34,18 @@ export class SimulatedActions {
    * Sets the fakes for an engine's actions, keyed by action name. This replaces all earlier fakes for that engine. Each
    * fake has the types of the real action's context and arguments.
    */
-  fake<Actions>(
-    { name }: EngineDefinition<unknown, unknown, unknown, unknown, Actions> | { readonly name: string },
-    fakes: NoInfer<unknown extends Actions ? Readonly<Record<string, FakeAction>> : Partial<Actions>>,
+  fake<Actions, Context>(
+    {
+      name,
+    }: EngineDefinition<unknown, unknown, unknown, unknown, Actions, Context> | { readonly name: string },
+    fakes: NoInfer<
+      Partial<
+        WithContext<
+          unknown extends Actions ? Record<string, FakeAction> : Actions,
+          unknown extends Context ? ActionContext : Context
+        >
+      >
+    >,
   ): void {
     this.fakes.set(name, fakes as Readonly<Record<string, FakeAction>>);
   }
