@@ -128,8 +128,14 @@ export function schemasOf(
   return schemas.map((schema) => ({ ...schema, siblings }));
 }
 
+/** Each record looks up the schemas of all tables. */
+const schemasByName = new WeakMap<readonly TableSchema[], ReadonlyMap<string, TableSchema>>();
+
 export function storedIn(schemas: readonly TableSchema[], storedAs: string): TableSchema | undefined {
-  return schemas.find((schema) => schema.storedAs === storedAs);
+  let byName = schemasByName.get(schemas);
+  if (byName === undefined)
+    schemasByName.set(schemas, (byName = new Map(schemas.map((schema) => [schema.storedAs, schema]))));
+  return byName.get(storedAs);
 }
 
 /** The top-level fields that a table's schema, key and indexes name. */

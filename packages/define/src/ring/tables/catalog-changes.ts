@@ -10,37 +10,84 @@ import {
   type CatalogIndex,
   type CatalogTable,
 } from '../../definition/catalog.js';
-import { MAX_REMEMBERED, historyWith, isScan } from '../../definition/scans.js';
+import { MAX_REMEMBERED, digestOf, historyWith, isScan, scanOf } from '../../definition/scans.js';
 import { digestOfTables, possibleTableRename } from '../../definition/table-sets.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
 import { isStored, type DeclaredIndex, type TableSchema } from '../../definition/table-schema.js';
 import { nextScanChange } from './scan-changes.js';
 
 /** Changes a copy of the catalog. */
-export type CatalogChange = (catalog: Catalog, writes: WriteSet) => void;
+type CatalogChange = (catalog: Catalog, writes: WriteSet) => void;
 
-/** The next change that brings the catalog in line with this node's code. Returns undefined if none is needed. */
-export function nextChange(
-  keyspace: Keyspace,
-  catalog: Catalog,
-  schemas: readonly TableSchema[],
-  peers: Peers,
-): CatalogChange | undefined {
-  for (const schema of schemas) {
-    const table = named(catalog.tables, schema.storedAs);
-    if (table === undefined) return addTable(schema, peers);
-    if (table.clearing !== undefined) continue;
-    const ofScan = nextScanChange(keyspace, schema, table, peers);
-    if (ofScan !== undefined) return (copy, writes) => ofScan(named(copy.tables, table.name)!, writes, copy);
-    let change = dropUnused(schema, table, peers);
-    for (const index of schema.indexes) change ??= addIndex(table, index);
-    if (change !== undefined) return change;
-  }
-  return noteTables(keyspace, catalog, schemas, peers);
+/** A catalog that has needed no change, with all that this finding depends on. */
+interface Settled {
+  readonly catalog: Catalog;
+  readonly codes: Peers['codes'];
+  /** The nodes whose code counts. An absent voter can be removed without a new ring. */
+  readonly nodes: string;
+  /** The tables with unfit rows. A repair of these rows calls for a change, although it leaves the catalog as it is. */
+  readonly unfit: readonly TableSchema[];
+  /** Whether a table may have been renamed, which also depends on rows. */
+  readonly mayBeRenamed: boolean;
 }
 
-/** The members' code for which the catalog has the right set of tables. This question is asked after every step. */
-const settled = new WeakMap<Catalog, Peers['codes']>();
+/** Brings the catalog in line with this node's code. */
+export class CatalogChanges {
+  private settled: Settled | undefined;
+
+  constructor(
+    private readonly schemas: readonly TableSchema[],
+    private readonly peers: Peers,
+  ) {}
+
+  /** This question is asked after every step, so its usual cost must not depend on the number of tables. */
+  areNeeded(keyspace: Keyspace, catalog: Catalog): boolean {
+    const { schemas, peers, settled } = this;
+    const { codes } = peers;
+    const nodes = peers.lacking(() => false).join();
+    const needsChange = (schema: TableSchema): boolean =>
+      nextChange(keyspace, catalog, schema, peers) !== undefined;
+    const needsNote = (): boolean => noteTables(keyspace, catalog, schemas, peers) !== undefined;
+    if (settled?.catalog === catalog && settled.codes === codes && settled.nodes === nodes)
+      return settled.unfit.some(needsChange) || (settled.mayBeRenamed && needsNote());
+    if (schemas.some(needsChange) || needsNote()) return true;
+    const unfit = schemas.filter(
+      (schema) => scanOf(named(catalog.tables, schema.storedAs)!, digestOf(schema))?.hasUnfit,
+    );
+    const mayBeRenamed = possibleTableRename(keyspace, catalog, namesOf(schemas)) !== undefined;
+    this.settled = { catalog, codes, nodes, unfit, mayBeRenamed };
+    return false;
+  }
+
+  /** All changes share one copy of the catalog, because together they have to end within the time limit of a handler. */
+  apply(copy: Catalog, writes: WriteSet): void {
+    const { schemas, peers } = this;
+    for (const schema of schemas)
+      for (let change; (change = nextChange(writes, copy, schema, peers));) change(copy, writes);
+    noteTables(writes, copy, schemas, peers)?.(copy, writes);
+  }
+}
+
+/** The next change that this table needs. Returns undefined if none is needed. */
+function nextChange(
+  keyspace: Keyspace,
+  catalog: Catalog,
+  schema: TableSchema,
+  peers: Peers,
+): CatalogChange | undefined {
+  const table = named(catalog.tables, schema.storedAs);
+  if (table === undefined) return addTable(schema, peers);
+  if (table.clearing !== undefined) return undefined;
+  const ofScan = nextScanChange(keyspace, schema, table, peers);
+  if (ofScan !== undefined) return (copy, writes) => ofScan(named(copy.tables, table.name)!, writes, copy);
+  let change = dropUnused(schema, table, peers);
+  for (const index of schema.indexes) change ??= addIndex(table, index);
+  return change;
+}
+
+function namesOf(schemas: readonly TableSchema[]): string[] {
+  return schemas.map(({ storedAs }) => storedAs);
+}
 
 /** Records the set of tables that all members declare, and ends an operator's acceptance once all voters declare it. */
 function noteTables(
@@ -49,8 +96,7 @@ function noteTables(
   schemas: readonly TableSchema[],
   peers: Peers,
 ): CatalogChange | undefined {
-  if (settled.get(catalog) === peers.codes) return undefined;
-  const names = schemas.map(({ storedAs }) => storedAs);
+  const names = namesOf(schemas);
   if (possibleTableRename(keyspace, catalog, names) !== undefined) return undefined;
   const digest = digestOfTables(names);
   const isEqual = ({ tables = [] }: CodeSummary): boolean =>
@@ -60,9 +106,8 @@ function noteTables(
     history?.at(-1) === digest
       ? acceptedByOperator !== undefined && peers.lacking(isEqual).length === 0
       : peers.codes.every(isEqual);
-  if (isDue) return (copy) => void (copy.tableSets = { names, history: historyWith(history, digest) });
-  settled.set(catalog, peers.codes);
-  return undefined;
+  if (!isDue) return undefined;
+  return (copy) => void (copy.tableSets = { names, history: historyWith(history, digest) });
 }
 
 function addTable({ storedAs: name, shape: own }: TableSchema, { codes }: Peers): CatalogChange {

@@ -24,9 +24,6 @@ import type { Peers } from '../peers.js';
 /** Changes a copy of a table's entry in the catalog. */
 export type TableChange = (table: CatalogTable, writes: WriteSet, catalog: Catalog) => void;
 
-/** The members' code for which a table needs no change. This question is asked after every step. */
-const settled = new WeakMap<CatalogTable, Peers['codes']>();
-
 /** The next change of the table's scans, or of its history of schemas. Returns undefined if none is needed. */
 export function nextScanChange(
   keyspace: Keyspace,
@@ -34,21 +31,19 @@ export function nextScanChange(
   table: CatalogTable,
   peers: Peers,
 ): TableChange | undefined {
-  if (settled.get(table) === peers.codes) return undefined;
   const digest = digestOf(schema);
   const scan = scanOf(table, digest);
   const digests = digestsOf(table, peers);
   const isEverywhere = digests.every((each) => each === digest);
-  const change =
+  return (
     (scan === undefined ? addScan(schema, table) : review(keyspace, scan)) ??
     (scan && noteRequired(scan, requiredByMembers(keyspace, schema, table, peers))) ??
     (isEverywhere ? prove(keyspace, table, digest) : undefined) ??
     endAcceptance(table, digest, peers) ??
     (scan && storeDefaults(schema, table, scan, peers)) ??
     (isEverywhere && table.history?.at(-1) === digest ? recordDefaults(schema, table, scan) : undefined) ??
-    dropScan(table, [digest, table.history?.at(-1), ...digests]);
-  if (change === undefined && scan?.hasUnfit !== true) settled.set(table, peers.codes);
-  return change;
+    dropScan(table, [digest, table.history?.at(-1), ...digests])
+  );
 }
 
 /** The fields that an unproven schema has removed although members still require them. */
