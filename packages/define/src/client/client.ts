@@ -12,6 +12,7 @@ import { Caller } from './caller.js';
 import type { CallOptions, ClientOptions } from './calls.js';
 import type { EngineDefinition, EngineDescription, EventTypes, PayloadOf } from '../definition/spec.js';
 import type { ClientHost } from './host.js';
+import { lazyObject, type Key } from './lazy-object.js';
 import { Subscriptions } from './subscriptions.js';
 import { filterOf } from '../definition/exposure.js';
 import { checkIdentity, type Identity } from '../definition/identity.js';
@@ -148,21 +149,25 @@ export function clientOn<D extends EngineDescription>(
     close: () => caller.close(),
     [Symbol.asyncDispose]: () => caller.close(),
   });
+  const queries = new Set(engine.queries);
   const methodOf = (name: string, options: ClientOptions): object => {
     const method = (...args: unknown[]) => caller.call(name, args, options);
     const watch = (...args: unknown[]) => caller.watch(name, args, options);
-    return engine.queries.includes(name) ? Object.assign(method, { watch }) : method;
+    return queries.has(name) ? Object.assign(method, { watch }) : method;
   };
-  const names = [...engine.commands, ...engine.queries];
-  const clientWith = (options: ClientOptions): object => {
-    // This comes first, because a definition with `state` may have a command of this name.
-    const client: Record<string, object> = {
-      withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
-    };
-    for (const name of names) client[name] = methodOf(name, options);
-    return Object.assign(client, baseWith(options));
+  const names = new Set<Key>([...engine.commands, ...queries]);
+  const keys = new Set(['withOptions', ...names, ...Reflect.ownKeys(baseWith({}))]);
+  const viewWith = (options: ClientOptions): object => {
+    const base = baseWith(options);
+    return lazyObject(keys, (key) => {
+      if (Object.hasOwn(base, key)) return Reflect.get(base, key);
+      // A definition with `state` may have a command named `withOptions`.
+      if (names.has(key)) return methodOf(key as string, options);
+      return (more: CallOptions) => viewWith({ ...options, ...checked(engine.name, more) });
+    });
   };
-  return clientWith({}) as EngineClient<D>;
+  // The client itself is made only once, and its calls need not pass through a proxy.
+  return { ...viewWith({}) } as EngineClient<D>;
 }
 
 /** Converts a numeric string. A timeout of NaN is left to the check of the range. */

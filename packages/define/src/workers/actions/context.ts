@@ -3,6 +3,7 @@ import { invalidArgument } from '@coterie/contract/portable';
 import { clientOn, type CallOptions, type EngineClient } from '../../client/client.js';
 import type { EngineDescription, SettingValues, Tokens } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
+import { lazyObject, type Key } from '../../client/lazy-object.js';
 import { readValue } from '../../wire/values.js';
 import type { ActionFunction } from '../../definition/action.js';
 import type { LocalAttempt } from './attempt.js';
@@ -22,10 +23,19 @@ export interface AttemptOrder {
 
 type Method = ((...args: unknown[]) => Promise<unknown>) & { watch?(...args: unknown[]): unknown };
 
+/** The client of an engine that all attempts share. */
+interface Shared {
+  readonly client: EngineClient;
+  /** All properties of the client, and those of them that make calls. */
+  readonly keys: ReadonlySet<Key>;
+  readonly calls: ReadonlySet<Key>;
+}
+
 /** Calls the functions of actions with their contexts, in whichever process. */
 export class ActionContexts {
-  /** One client for each engine, which all attempts share. */
-  private readonly clients = new Map<string, EngineClient>();
+  private readonly clients = new Map<string, Shared>();
+  /** Finding a client by the contents of a description would take longer for each method of the engine. */
+  private readonly byDescription = new WeakMap<EngineDescription, Shared>();
 
   constructor(
     private readonly engine: EngineDescription,
@@ -43,7 +53,9 @@ export class ActionContexts {
     const { id, number: attempt, line, settings } = order;
     // The signal ends a call. A timeout of the call would also count the time for which another job blocks.
     const clientOf = (engine: EngineDescription): EngineClient =>
-      this.shared(engine).withOptions({ signal: local.callSignal, timeout: Infinity });
+      this.shared(engine).client.withOptions({ signal: local.callSignal, timeout: Infinity });
+    const viewFor = (engine: EngineDescription): EngineClient =>
+      viewOf(clientOf(engine), this.shared(engine), local);
     let own: EngineClient | undefined;
     const context = {
       settings,
@@ -55,7 +67,7 @@ export class ActionContexts {
           throw invalidArgument(
             '"use" of an action takes no options: write use(engine).withOptions(options)',
           );
-        return viewOf(clientOf(engine), engine, local);
+        return viewFor(engine);
       },
       call: (name: string, ...args: unknown[]) =>
         local.track((own ??= clientOf(this.engine)).call(name, ...args)),
@@ -74,31 +86,39 @@ export class ActionContexts {
   }
 
   close(): void {
-    for (const client of this.clients.values()) void client.close();
+    for (const { client } of this.clients.values()) void client.close();
   }
 
-  private shared(engine: EngineDescription): EngineClient {
+  private shared(engine: EngineDescription): Shared {
+    const known = this.byDescription.get(engine);
+    if (known !== undefined) return known;
     // An action may make a new description for each attempt.
     const key = JSON.stringify([engine.service, engine.commands, engine.queries, engine.events]);
-    if (!this.clients.has(key)) this.clients.set(key, clientOn(engine, this.hostOf(engine.service)));
-    return this.clients.get(key)!;
+    let shared = this.clients.get(key);
+    if (shared === undefined) {
+      const client = clientOn(engine, this.hostOf(engine.service));
+      const calls = new Set(['call', ...engine.commands, ...engine.queries]);
+      this.clients.set(key, (shared = { client, keys: new Set(Reflect.ownKeys(client)), calls }));
+    }
+    this.byDescription.set(engine, shared);
+    return shared;
   }
 }
 
 /** Returns a client whose calls belong to the attempt. It cannot be closed, because others share its connection. */
-function viewOf(client: EngineClient, engine: EngineDescription, local: LocalAttempt): EngineClient {
+function viewOf(client: EngineClient, shared: Shared, local: LocalAttempt): EngineClient {
   const close = (): Promise<void> => Promise.resolve();
   const withOptions = (options: CallOptions): EngineClient => {
     // The author's signal, even an undefined one, must not replace the signal that ends the attempt's calls.
     const signal = options?.signal ? AbortSignal.any([options.signal, local.callSignal]) : local.callSignal;
-    return viewOf(client.withOptions(options).withOptions({ signal }), engine, local);
+    return viewOf(client.withOptions(options).withOptions({ signal }), shared, local);
   };
-  const view = { ...client, withOptions, close, [Symbol.asyncDispose]: close };
-  for (const name of ['call', ...engine.commands, ...engine.queries]) {
-    const method = Reflect.get(client, name) as Method;
+  const own = { withOptions, close, [Symbol.asyncDispose]: close };
+  return lazyObject(shared.keys, (key) => {
+    if (!shared.calls.has(key)) return Reflect.get(Object.hasOwn(own, key) ? own : client, key);
+    const method = Reflect.get(client, key) as Method;
     const tracked: Method = (...args) => local.track(method(...args));
     if (method.watch) tracked.watch = (...args) => (local.obtainSignal(), method.watch!(...args));
-    Reflect.set(view, name, tracked);
-  }
-  return view;
+    return tracked;
+  }) as EngineClient;
 }
