@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { table, type Condition } from '@coterie/sdk/define';
 import { Prng } from '@coterie/testkit/simulation';
 import { schemasOf } from '../dist/definition/table-schema.js';
@@ -152,6 +153,17 @@ describe('a search of a table', () => {
     const large = new PagedStore();
     for (const key of [0, 1, 2]) put(large, [[key, { mail: `${key}`, note: 'x'.repeat(300_000) }]]);
     assert.deepEqual(find(large, [['note', '>', '']]), { keys: [0, 1, 2], slices: 3 });
+  });
+
+  it('scans without seeking or looking up each row', () => {
+    const reads = [mock.method(store, 'get'), mock.method(store, 'seek')];
+    try {
+      const { slices } = find(store, [['note', '=', '']]);
+      // A slice reads the key of the cursors, for the one that it receives and for the one that it returns.
+      assert.ok(reads[0]!.mock.callCount() + reads[1]!.mock.callCount() <= 2 * slices);
+    } finally {
+      mock.restoreAll();
+    }
   });
 
   it('ends a slice when its time is up, but only after one row, and the next slice goes on from there', () => {

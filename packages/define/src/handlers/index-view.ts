@@ -84,7 +84,7 @@ export function indexView(
 }
 
 /** The encoded keys of the rows on a page. */
-export function indexKeys(
+function indexKeys(
   transaction: Transaction,
   table: OpenTable,
   declared: DeclaredIndex,
@@ -96,12 +96,17 @@ export function indexKeys(
   return { keys: pairs.map(([entry]) => keyOf(entry, declared)), next };
 }
 
-function keyOf(entry: string, { fields }: DeclaredIndex): string {
+/** The encoded key of the row that an entry of the index stands for. */
+export function keyOf(entry: string, { fields }: DeclaredIndex): string {
   return entry.slice(skipParts(entry, 0, fields.length));
 }
 
 /** Returns undefined if the table is empty and has no complete index. */
-function orderOf(transaction: Transaction, table: OpenTable, declared: DeclaredIndex): Order | undefined {
+export function orderOf(
+  transaction: Transaction,
+  table: OpenTable,
+  declared: DeclaredIndex,
+): Order | undefined {
   const index = completeIndex(transaction, table, declared);
   if (index === undefined) return undefined;
   table.refresh(index, declared);

@@ -156,6 +156,22 @@ export function pageOf(
   const limit = range.limit ?? DEFAULT_PAGE_ROWS;
   if (!Number.isInteger(limit) || limit < 1)
     throw new InvalidCallError('the limit of a page is a whole number from 1');
+  const { interval, cursorAt } = restOf(transaction, order, range);
+  const pairs = [...scan(order, interval, limit + 1)];
+  if (pairs.length <= limit) return { pairs, next: null };
+  pairs.pop();
+  return { pairs, next: cursorAt(pairs.at(-1)![0]) };
+}
+
+/**
+ * Returns the part of a range that follows its cursor, and a function that makes the cursor for a key of {@link scan}.
+ * @throws InvalidCallError
+ */
+export function restOf(
+  transaction: Transaction,
+  order: Order,
+  range: PageRange<unknown>,
+): { interval: Interval; cursorAt: (position: string) => string } {
   const interval = intervalOf(order, range);
   const { reverse } = interval;
   let { from, to } = interval;
@@ -165,10 +181,10 @@ export function pageOf(
     if (reverse) to = min(to, last);
     else from = max(from, successor(last));
   }
-  const pairs = [...scan(order, { ...interval, from, to }, limit + 1)];
-  if (pairs.length <= limit) return { pairs, next: null };
-  pairs.pop();
-  return { pairs, next: cursorOf(transaction, pairs.at(-1)![0], listing) };
+  return {
+    interval: { ...interval, from, to },
+    cursorAt: (position) => cursorOf(transaction, position, listing),
+  };
 }
 
 function isGiven(bound: unknown): boolean {

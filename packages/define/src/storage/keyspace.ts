@@ -9,7 +9,7 @@ export interface Keyspace {
   count(from: string, to: string): number;
   /** Like {@link seek}, for a read on which the result of a query does not depend. */
   peek?(from: string, to: string): Pair | undefined;
-  /** Iterates over all pairs within these bounds. Only an immutable keyspace has this method. */
+  /** Iterates over all pairs within these bounds. The keyspace must not change meanwhile. */
   cursor?(from: string, to: string, reverse?: boolean): Cursor;
 }
 

@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attempt } from '@coterie/contract';
-import { indexKeys } from '../../handlers/index-view.js';
-import { pageOf, rowOrderOf } from '../../handlers/key-range.js';
+import { keyOf, orderOf } from '../../handlers/index-view.js';
+import { cursorOver, restOf, rowOrderOf, type Order } from '../../handlers/key-range.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { readRow } from '../../handlers/fitting.js';
 import { storedRow } from '../../handlers/rows.js';
 import type { Transaction } from '../../handlers/transaction.js';
+import type { Pair } from '../../storage/keyspace.js';
 import type { Inspection } from '../../wire/index.js';
 import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
 import type { KeyBounds } from '../../definition/table.js';
@@ -17,12 +18,10 @@ const MAX_CONDITIONS = 32;
 const OPERATORS = ['=', '!=', '<', '<=', '>', '>='];
 const SLICE_ROWS = 500;
 const SLICE_BYTES = 256 * 1024;
-/** Rows are read in small steps, because each may be as large as a slice. */
-const STEP_ROWS = 16;
 export const MAX_REASON_CHARS = 300;
 
 type Page = Pick<Inspection & { kind: 'find' }, 'after' | 'limit'>;
-type KeyPage = ReturnType<typeof indexKeys>;
+type KeyPage = { keys: string[]; next: string | null };
 
 /**
  * Returns the encoded keys of the next matching rows. The ring waits meanwhile, so a call covers only a slice of the
@@ -77,30 +76,30 @@ function slice(
 ): KeyPage {
   if (!Number.isInteger(limit) || limit < 1)
     throw new InvalidCallError('the limit of a page is a whole number from 1');
-  const step = (rows: number): KeyPage => {
-    const range = { after, limit: rows };
-    const indexed =
-      plan && attempt(() => indexKeys(transaction, table, plan.index, { ...plan.bounds, ...range }));
-    if (indexed !== undefined) return indexed;
-    // A scan also takes the place of an index that is incomplete, or that refuses a bound.
-    transaction.blocked = undefined;
-    const { pairs, next } = pageOf(transaction, rowOrderOf(table), range);
-    return { keys: pairs.map(([key]) => key), next };
+  const begin = (order: Order, bounds?: KeyBounds<unknown>, index?: DeclaredIndex) => {
+    const { interval, cursorAt } = restOf(transaction, order, { ...bounds, after });
+    const cursor = cursorOver(order, interval);
+    return { start: order.space.length, index, cursor, cursorAt, first: cursor.next() };
   };
-  const found: string[] = [];
-  for (let rows = 0, bytes = 0; rows < SLICE_ROWS;) {
-    const { keys, next } = step(STEP_ROWS);
-    for (const [at, key] of keys.entries()) {
-      const stored = table.stored(key)!;
-      bytes += Buffer.byteLength(key + stored);
-      if (found.length === limit || (rows++ > 0 && (bytes > SLICE_BYTES || !hasTime())))
-        return { keys: found, next: at === 0 ? after : step(at).next };
-      if (matches(key, stored)) found.push(key);
-    }
-    if (next === null) return { keys: found, next };
-    after = next;
+  const order = plan && attempt(() => orderOf(transaction, table, plan.index));
+  const indexed = order && attempt(() => begin(order, plan.bounds, plan.index));
+  // A scan also takes the place of an index that is incomplete, or that refuses a bound.
+  if (indexed === undefined) transaction.blocked = undefined;
+  const { start, index, cursor, cursorAt, first } = indexed ?? begin(rowOrderOf(table));
+  const keys: string[] = [];
+  let [rows, bytes, last] = [0, 0, ''];
+  for (let pair: Pair | undefined = first; pair !== undefined; pair = cursor.next()) {
+    const position = pair[0].slice(start);
+    const key = index === undefined ? position : keyOf(position, index);
+    const stored = index === undefined ? pair[1] : table.stored(key)!;
+    bytes += Buffer.byteLength(key) + Buffer.byteLength(stored);
+    const isFull = keys.length === limit || rows === SLICE_ROWS || bytes > SLICE_BYTES;
+    // Encrypting a cursor costs as much as reading many rows, so a slice makes only one.
+    if (rows++ > 0 && (isFull || !hasTime())) return { keys, next: cursorAt(last) };
+    if (matches(key, stored)) keys.push(key);
+    last = position;
   }
-  return { keys: found, next: after };
+  return { keys, next: null };
 }
 
 function conditionsOf(where: Where): readonly Condition[] {
