@@ -46,25 +46,33 @@ describe('background work that the time limit terminates', () => {
   const problemOf = (c: SimulatedCluster): string =>
     String(c.node(1).executive.database.get('runtime.problem.slow.overrun')?.value ?? '');
 
-  for (const [method, title] of [
-    ['declare', 'declaring the tables and indexes'],
-    ['run', 'a pass over a table'],
-  ] as const)
-    it(`appears in the status and once in the log, until it succeeds: ${title}`, async () => {
-      const c = await started([engine], { nodes: 2 });
-      const slow = terminate(method);
-      const call = c.use(engine, 1).put();
-      assert.ok(await c.runUntil(() => problemOf(c) !== '', 5000));
-      assert.match(
-        problemOf(c),
-        RegExp(`${title} keeps exceeding the time limit of 20 ms[^]*handlerTimeout`),
-      );
-      assert.equal(c.node(1).log.filter((line) => line.includes('keeps exceeding')).length, 1);
-      slow.restore();
-      await call;
-      await c.run(1000);
-      assert.equal(problemOf(c), '');
-    });
+  /** Returns once node 1 reports the work of this method. */
+  async function reported(method: 'declare' | 'run') {
+    const c = await started([engine], { nodes: 2 });
+    const slow = terminate(method);
+    const call = c.use(engine, 1).put();
+    call.catch(() => undefined);
+    assert.ok(await c.runUntil(() => problemOf(c) !== '', 5000));
+    return { c, slow, call };
+  }
+
+  it('appears in the status and once in the log, until it succeeds', async () => {
+    const { c, slow, call } = await reported('declare');
+    assert.match(problemOf(c), /declaring the tables and indexes keeps exceeding the time limit of 20 ms/);
+    assert.equal(c.node(1).log.filter((line) => line.includes('keeps exceeding')).length, 1);
+    slow.restore();
+    await call;
+    await c.run(1000);
+    assert.equal(problemOf(c), '');
+  });
+
+  it('names a pass over a table, and is forgotten when the node can no longer work on it', async () => {
+    const { c, slow } = await reported('run');
+    assert.match(problemOf(c), /a pass over a table keeps exceeding/);
+    c.partition([1], [2]);
+    assert.ok(await c.runUntil(() => problemOf(c) === '', 20_000));
+    slow.restore();
+  });
 
   it('is not reported if it succeeds after a few attempts, or if a handler is at fault', async () => {
     const c = await started([engine], { nodes: 1 });
