@@ -13,7 +13,7 @@ describe('The engines of a project', () => {
       .map((each) => each.split(' '))
       .map(([file, name, max]) => ({ file, manifest: { name, service: { wire: { max: Number(max) } } } }));
     const child = new EventEmitter();
-    pretend(processes, { fork: () => child });
+    pretend(processes, { spawn: () => child });
     const found = projectEngines('/none', new AbortController().signal);
     child.emit('message', { engines });
     return (await found).map(({ file }) => file);

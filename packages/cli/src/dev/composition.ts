@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExportedEngine } from './engine-probe-main.js';
 import { composeDaemon, isPlugin, packageJsonIn } from './plugin-daemon.js';
 import { hasOwnEngines, projectEngines, writePlugin } from './project-engines.js';
+import type { Spares } from './spares.js';
 
 /** How the code of a project gets into the daemons of a development cluster. */
 export interface Composition {
@@ -11,7 +12,7 @@ export interface Composition {
   /** The names of the plugins under development. */
   readonly names: readonly string[];
   /** Reads a new build, while the nodes still run the last one. @throws Error with what its author has to mend */
-  inspect?(signal: AbortSignal): Promise<void>;
+  inspect?(signal: AbortSignal, spares: Spares): Promise<void>;
   /** Writes the project of the daemons, while none runs. */
   compose(): void;
 }
@@ -34,8 +35,8 @@ export function compositionOf(folder: string, work: string, watch: boolean): Com
     get names() {
       return engines.map(({ manifest }) => manifest.name);
     },
-    async inspect(signal) {
-      engines = await projectEngines(folder, signal);
+    async inspect(signal, spares) {
+      engines = await projectEngines(folder, signal, spares);
     },
     compose() {
       rmSync(join(work, 'engines'), { recursive: true, force: true });

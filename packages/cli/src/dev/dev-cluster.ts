@@ -8,6 +8,7 @@ import { corosyncConf } from './corosync-conf.js';
 import type { Installed } from './installed.js';
 import { NodeProcess, type NodePlace } from './node-process.js';
 import type { Ports } from './ports.js';
+import { Spares } from './spares.js';
 
 /** Milliseconds that a daemon may take to leave the ring before it is killed. */
 const LEAVE_TIMEOUT = 4_000;
@@ -33,6 +34,7 @@ export interface DevPlan {
 export class DevCluster {
   readonly configuration: string;
   readonly nodes: readonly NodeProcess[];
+  readonly spares = new Spares();
   /** The plugins of the last start. */
   installed: Installed | undefined;
   private readonly key: string | undefined;
@@ -91,7 +93,9 @@ export class DevCluster {
       rmSync(key, { force: true });
       writeKey(key);
     }
-    this.nodes = places.map((place) => new NodeProcess(place, plugins, this.configuration, onDeath));
+    this.nodes = places.map(
+      (place) => new NodeProcess(place, plugins, this.configuration, this.spares, onDeath),
+    );
   }
 
   /** Whether the daemons have a plugin that reports their ring. */
@@ -101,7 +105,7 @@ export class DevCluster {
 
   /** Writes the configuration for the plugins that are installed now, and starts the daemons. */
   start(): void {
-    const { has, plainTransport, sections } = (this.installed = this.plan.installed());
+    const { has, plainTransport, sections, ownPlugins } = (this.installed = this.plan.installed());
     const places = this.nodes.map(({ place }) => place);
     const options = {
       transport: this.plan.transport ?? plainTransport,
@@ -110,7 +114,7 @@ export class DevCluster {
       sections,
     };
     writeFileSync(this.configuration, corosyncConf(places, options, storedEngines(places)), { mode: 0o600 });
-    for (const node of this.nodes) node.start();
+    for (const node of this.nodes) node.start(ownPlugins);
   }
 
   /** Ends all daemons for a restart. */
@@ -122,7 +126,7 @@ export class DevCluster {
 
   /** Ends all daemons after they have left the ring, and removes the run folders. */
   async stop(): Promise<void> {
-    await this.leave();
+    await Promise.all([this.leave(), this.spares.close()]);
     this.release();
     this.ports.release();
     rmSync(this.runs, { recursive: true, force: true });

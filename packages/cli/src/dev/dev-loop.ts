@@ -7,6 +7,7 @@ import { LogTail } from './log-tail.js';
 import type { NodeProcess } from './node-process.js';
 import { RingWatch } from './ring-watch.js';
 import { Saves } from './saves.js';
+import type { Spares } from './spares.js';
 
 /** Milliseconds between two looks at the logs. */
 const LOG_INTERVAL = 100;
@@ -64,10 +65,13 @@ export class DevLoop {
 
   private async rebuild(cluster: DevCluster, interrupted: AbortSignal): Promise<void> {
     const { folder, composition, print } = this.options;
+    const { spares } = cluster;
     const began = performance.now();
-    const built = (await build(folder, print, interrupted)) && (await this.inspect(interrupted));
+    const built =
+      (await build(folder, print, spares, interrupted)) && (await this.inspect(spares, interrupted));
     if (interrupted.aborted) return;
     if (!built) {
+      spares.prepare();
       const old = this.state === 'up' ? ' The nodes keep running the last build.' : '';
       return print(paint.bad(`The build has failed.${old} Waiting for a save.`));
     }
@@ -82,9 +86,9 @@ export class DevLoop {
     void this.announce(cluster, began, this.generation.signal);
   }
 
-  private async inspect(interrupted: AbortSignal): Promise<boolean> {
+  private async inspect(spares: Spares, interrupted: AbortSignal): Promise<boolean> {
     try {
-      await this.options.composition.inspect?.(interrupted);
+      await this.options.composition.inspect?.(interrupted, spares);
       return true;
     } catch (error) {
       if (!interrupted.aborted) this.options.print(printable((error as Error).message));
@@ -93,7 +97,7 @@ export class DevLoop {
   }
 
   private async announce(
-    { nodes, showsRing }: DevCluster,
+    { nodes, showsRing, spares }: DevCluster,
     began: number,
     outdated: AbortSignal,
   ): Promise<void> {
@@ -110,6 +114,7 @@ export class DevLoop {
     this.options.print(
       `${paint.good(`${showsRing ? 'Ready' : 'Started'} in ${seconds} s`)}, processes ${processes}. The cluster stays up; Ctrl-C ends it.`,
     );
+    spares.prepare();
   }
 
   private showLogs(): void {

@@ -1,9 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { textOf } from '@coterie/config';
 import { readPlugins, type PluginPackage } from '@coterie/core';
 import { parseConf, type ConfSection } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
+import { packageJsonIn } from './plugin-daemon.js';
 
 const PLAIN_TRANSPORTS = ['udpu', 'knet'];
 
@@ -14,11 +15,14 @@ export interface Installed {
   readonly plainTransport: string;
   /** The sections of the plugins in the project's corosync.conf. */
   readonly sections: readonly string[];
+  /** The real paths of the entries of Coterie's own plugins, except one that is under development. */
+  readonly ownPlugins: readonly string[];
 }
 
 /** @param daemon the project of the daemons @param folder the user's project @param sam whether its programs run */
 export function installedIn(daemon: string, folder: string, sam: boolean): Installed {
   const { found } = readPlugins({ project: daemon });
+  const developed = packageJsonIn(folder).name;
   const transports = found.flatMap(({ manifest }) => manifest.transports);
   return {
     has: (capability) => found.some(({ manifest }) => manifest.provides.includes(capability)),
@@ -27,6 +31,9 @@ export function installedIn(daemon: string, folder: string, sam: boolean): Insta
       PLAIN_TRANSPORTS.find((name) => transports.includes(name)) ?? transports[0] ?? PLAIN_TRANSPORTS[0]!,
     // `dev` writes the section quorum itself.
     sections: sectionsOf(found, folder, sam ? ['quorum'] : ['quorum', 'sam']),
+    ownPlugins: found
+      .filter(({ packageName }) => packageName.startsWith('@coterie/') && packageName !== developed)
+      .flatMap(({ entry }) => attempt(() => realpathSync(entry)) ?? []),
   };
 }
 

@@ -1,8 +1,9 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { makeFolderSync, attempt } from '@coterie/sdk/internal';
+import type { Spares } from './spares.js';
 
 const END_WITH_PARENT = new URL('./end-with-parent.js', import.meta.url).href;
 
@@ -29,12 +30,14 @@ export interface NodePlace {
 export class NodeProcess {
   private child: ChildProcess | undefined;
   private ended: Promise<void> = Promise.resolve();
+  private ownPlugins: readonly string[] = [];
 
   /** @param onDeath called when the daemon ends by itself */
   constructor(
     readonly place: NodePlace,
     private readonly project: string,
     private readonly configuration: string,
+    private readonly spares: Spares,
     private readonly onDeath: (node: NodeProcess, how: string) => void,
   ) {}
 
@@ -42,23 +45,30 @@ export class NodeProcess {
     return this.child?.pid;
   }
 
-  start(): void {
+  /** @param ownPlugins the entries of Coterie's own plugins. Default: as in the last start. */
+  start(ownPlugins = this.ownPlugins): void {
+    this.ownPlugins = ownPlugins;
     const { nodeId, cwd, runDir, stateDir, log } = this.place;
     makeFolderSync(runDir, 0o700);
     makeFolderSync(stateDir, 0o700);
-    const out = openSync(log, 'a', 0o600);
     const options = ['-f', '-c', this.configuration, '--node', `${nodeId}`];
     options.push('--run-dir', runDir, '--state-dir', stateDir);
     // In a folder without a project, the daemon runs the plugins that are installed with it.
     if (existsSync(join(this.project, 'package.json'))) options.push('--project', this.project);
-    const flags = ['--enable-source-maps', '--import', END_WITH_PARENT];
-    const child = spawn(process.execPath, [...flags, coteriedOf(this.project), ...options], {
+    const program = coteriedOf(this.project);
+    const main = attempt(() => realpathSync(join(dirname(program), '../dist/bundle/adapters/daemon.js')));
+    const child = this.spares.start(`node ${nodeId}`, {
+      flags: ['--enable-source-maps', '--import', END_WITH_PARENT],
+      program,
+      args: options,
       cwd,
       // The daemon ends with its standard input. It is detached so that Ctrl-C does not reach it before `leave` does.
-      stdio: ['pipe', out, out],
+      stdio: ['pipe', 'log', 'log'],
+      log,
       detached: true,
+      modules: main === undefined ? [] : [main, ...ownPlugins],
+      isDaemon: true,
     });
-    closeSync(out);
     child.stdin?.on('error', () => undefined);
     this.child = child;
     this.ended = new Promise((resolve) => {

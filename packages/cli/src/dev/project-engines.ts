@@ -1,12 +1,12 @@
-import { fork } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, parse } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { hostSdk } from '@coterie/core';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { engineModules } from './engine-modules.js';
 import type { ExportedEngine, ProbeResult } from './engine-probe-main.js';
 import { packageJsonIn } from './plugin-daemon.js';
+import { Spares } from './spares.js';
 
 const IMPORT_TIMEOUT_MS = 30_000;
 
@@ -20,11 +20,12 @@ export function hasOwnEngines(folder: string): boolean {
 export async function projectEngines(
   folder: string,
   signal: AbortSignal,
+  spares = new Spares(),
 ): Promise<readonly ExportedEngine[]> {
   const all = engineModules(folder);
   const built = all.filter((file) => file.endsWith('js'));
   // Node.js runs TypeScript itself from 22.18 on.
-  const engines = await probe(built.length > 0 ? built : all, folder, signal);
+  const engines = await probe(built.length > 0 ? built : all, folder, signal, spares);
   if (engines.length === 0) throw new Error(`no module of ${folder} exports what defineEngine returns`);
   const names = new Set(engines.map(({ manifest }) => manifest.name));
   return Array.from(names, (name) => latestOf(engines.filter(({ manifest }) => manifest.name === name)));
@@ -66,9 +67,16 @@ function probe(
   files: readonly string[],
   cwd: string,
   signal: AbortSignal,
+  spares: Spares,
 ): Promise<readonly ExportedEngine[]> {
-  const options = { cwd, signal, timeout: IMPORT_TIMEOUT_MS, killSignal: 'SIGKILL' } as const;
-  const child = fork(new URL('./engine-probe-main.js', import.meta.url), files, { ...options, execArgv: [] });
+  signal.throwIfAborted();
+  const program = fileURLToPath(new URL('./engine-probe-main.js', import.meta.url));
+  const stdio = ['inherit', 'inherit', 'inherit', 'ipc'] as const;
+  const child = spares.start('probe', { program, args: files, cwd, stdio, modules: [] });
+  const kill = (): void => void child.kill('SIGKILL');
+  const timer = setTimeout(kill, IMPORT_TIMEOUT_MS).unref();
+  signal.addEventListener('abort', kill);
+  child.once('close', () => (clearTimeout(timer), signal.removeEventListener('abort', kill)));
   return new Promise((resolve, reject) => {
     child.once('message', (result: ProbeResult) =>
       'failure' in result ? reject(new Error(result.failure)) : resolve(result.engines),

@@ -14,10 +14,10 @@ const LOADER_FLAG = /(^|[\s"])(-r|--(require|import|(experimental.)?loader))\b/;
 
 let recorder: Recorder | undefined;
 
-/** Call it first, and only in a process or thread of our own. */
+/** Call it first, and only in a process or thread of our own. A further call changes nothing. */
 export function recordModules(): void {
   // Bun lacks the hooks that a replay needs.
-  if (!('bun' in process.versions)) recorder = new Recorder();
+  if (!('bun' in process.versions)) recorder ??= new Recorder();
 }
 
 /** Runs the import of these modules, which may define engines, and completes their record. */
