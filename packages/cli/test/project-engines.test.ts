@@ -16,6 +16,7 @@ describe('The engines of a project', () => {
     pretend(processes, { spawn: () => child });
     const found = projectEngines('/none', new AbortController().signal);
     child.emit('message', { engines });
+    child.emit('close');
     return (await found).map(({ file }) => file);
   }
 

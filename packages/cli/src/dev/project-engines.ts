@@ -74,7 +74,7 @@ function probe(
   const stdio = ['inherit', 'inherit', 'inherit', 'ipc'] as const;
   const child = spares.start('probe', { program, args: files, cwd, stdio, modules: [] });
   const kill = (): void => void child.kill('SIGKILL');
-  const timer = setTimeout(kill, IMPORT_TIMEOUT_MS).unref();
+  const timer = setTimeout(kill, IMPORT_TIMEOUT_MS);
   signal.addEventListener('abort', kill);
   child.once('close', () => (clearTimeout(timer), signal.removeEventListener('abort', kill)));
   return new Promise((resolve, reject) => {
