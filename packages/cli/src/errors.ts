@@ -12,6 +12,11 @@ export const errors = declareErrors({
     remedy:
       'Build or reinstall the plugin. If it is yours, check coterie.commands and coterie.doctor in its package.json, or rename the command.',
   },
+  COTERIE_E_ROLLOUT: {
+    meaning:
+      '"coterie rollout" has refused to begin, has stopped at a node, or has left a node out. The message says which nodes have their earlier plugins back.',
+    remedy: 'Remove the cause, and repeat the command. It skips the nodes that already run these plugins.',
+  },
 });
 
 type Codes = typeof errors;

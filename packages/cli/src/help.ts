@@ -7,6 +7,7 @@ const TASKS: Readonly<Record<string, readonly string[]>> = {
   'REPAIR DATA': ['set-row', 'delete-row', 'accept-rows', 'drop-table', 'export', 'import'],
   'SET UP AND CHANGE A CLUSTER': [
     'cluster',
+    'rollout',
     'config',
     'reload',
     'quorum',

@@ -64,7 +64,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
     waiting: text(keys, 'runtime.state.waiting'),
-    waitingCode: text(keys, 'runtime.state.code'),
+    waitingCode: text(keys, 'runtime.state.code') ?? unfitRows(keys, ring),
     problems: stateProblems(keys),
     otherWaits: text(keys, 'runtime.state.other_waits'),
     unwritable: text(keys, 'runtime.state.unwritable'),
@@ -85,6 +85,12 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
         .map(([key, value]) => [key.slice(10), number(value) ?? 0]),
     ),
   };
+}
+
+/** A node that has become ready stays so, whatever rows the others write. Without quorum, its rows may be outdated. */
+function unfitRows(keys: Keys, { quorate }: RingStatus): 'unfitRows' | undefined {
+  const isBlocked = positions(keys, 'runtime.state.blocking.unfit.').length > 0;
+  return isBlocked && quorate && keys.has('runtime.state.waiting') ? 'unfitRows' : undefined;
 }
 
 /** @param nonVoters the members without a vote, which need not be listed */

@@ -30,7 +30,7 @@ import { TARBALL_EXTENSION } from './vendor-tarball.js';
 import type { Workspace } from './workspace.js';
 
 /** What a change may write in the folder of a package. */
-const FILES = [
+export const FILES = [
   'package.json',
   'package-lock.json',
   'npm-shrinkwrap.json',
@@ -40,7 +40,7 @@ const FILES = [
   'yarn.lock',
   '.yarnrc.yml',
 ];
-const FOLDERS = ['node_modules', '.yarn'];
+export const FOLDERS = ['node_modules', '.yarn'];
 /** The files in node_modules in which package managers record paths. */
 const RECORDS =
   /\/(\.bin\/[^/]+|\.package-lock\.json|\.modules\.yaml|\.pnpm-workspace-state[^/]*|\.yarn-integrity)$/;

@@ -1,10 +1,15 @@
-import { type Problem, reportProblem, type Timer } from '@coterie/contract';
+import { type Problem, reportProblem, type Timer, value } from '@coterie/contract';
 import type { Ports } from './ports.js';
 
 const REFRESH_MS = 500;
 
+export interface FoundProblem extends Problem {
+  /** Whether a starting node does not become ready until an operator acts. */
+  readonly isBlocking?: boolean;
+}
+
 /** For each kind of problem, a function that returns the problem, or undefined if the engine does not have it. */
-export type ProblemFinders = Readonly<Record<string, () => Problem | undefined>>;
+export type ProblemFinders = Readonly<Record<string, () => FoundProblem | undefined>>;
 
 /** Looks for problems of an engine shortly after its data has changed, and reports them to the operator. */
 export class ProblemReport {
@@ -20,7 +25,7 @@ export class ProblemReport {
     this.timer = ports.Timers.timer(() => {
       // During a synchronisation, the members are announcing their code again.
       if (ports.Cluster.synchronising || !isReady()) return this.changed();
-      for (const [kind, find] of Object.entries(finders)) reportProblem(ports.Database, engine, kind, find());
+      for (const [kind, find] of Object.entries(finders)) this.publish(kind, find());
     });
   }
 
@@ -29,7 +34,15 @@ export class ProblemReport {
   }
 
   stop(): void {
-    for (const kind of Object.keys(this.finders))
-      reportProblem(this.ports.Database, this.engine, kind, undefined);
+    for (const kind of Object.keys(this.finders)) this.publish(kind, undefined);
+  }
+
+  private publish(kind: string, problem: FoundProblem | undefined): void {
+    const { Database } = this.ports;
+    reportProblem(Database, this.engine, kind, problem);
+    // The command line derives `waitingCode` from this key.
+    const key = `runtime.state.blocking.${kind}.${this.engine}`;
+    if (problem?.isBlocking === true) Database.set(key, value.u8(1));
+    else Database.delete(key);
   }
 }

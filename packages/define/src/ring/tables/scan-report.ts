@@ -6,7 +6,7 @@ import { possibleTableRename } from '../../definition/table-sets.js';
 import { RENAME_REASON } from '../../handlers/field-changes.js';
 import { hasNewFaults, unfitRows, type ListedRow } from '../../handlers/unfit-rows.js';
 import type { Keyspace } from '../../storage/keyspace.js';
-import type { ProblemFinders } from '../problem-report.js';
+import type { FoundProblem, ProblemFinders } from '../problem-report.js';
 import type { Replica } from '../replica.js';
 import { tasksOf, titleOf, type Task } from './backfills.js';
 import { withoutMigration } from './scan-changes.js';
@@ -47,23 +47,28 @@ export function scanProblems(
   };
 }
 
-function joined(problems: readonly (Problem | undefined)[]): Problem | undefined {
+function joined(problems: readonly (FoundProblem | undefined)[]): FoundProblem | undefined {
   const found = problems.filter((problem) => problem !== undefined);
   if (found.length === 0) return undefined;
-  return { what: found.map(({ what }) => what).join(' '), hint: found.map(({ hint }) => hint).join(' ') };
+  return {
+    what: found.map(({ what }) => what).join(' '),
+    hint: found.map(({ hint }) => hint).join(' '),
+    isBlocking: found.some(({ isBlocking }) => isBlocking),
+  };
 }
 
 function renamedTable(
   engine: string,
   { tables }: Replica,
   schemas: readonly TableSchema[],
-): Problem | undefined {
+): FoundProblem | undefined {
   const names = schemas.map(({ storedAs }) => storedAs);
   const { from, to } = possibleTableRename(tables.store, tables.catalog, names) ?? {};
   if (from === undefined || to === undefined) return undefined;
   const removed = from.map((name) => `${name} (${rowCountOf(tables.store, name)})`).join(', ');
   const added = to.map((name) => storedIn(schemas, name)!.name).join(', ');
   return {
+    isBlocking: true,
     what: `In the engine ${engine}, the new code removes tables that have rows: ${removed}. It also adds empty tables: ${added}.`,
     hint: `A node with this code does not become ready after its start, and refuses the calls that use the new tables. If you have renamed a table, deploy it with storedAs: '${from[0]}'. If the tables are unrelated, run "coterie accept-rows ${engine} ${from[0]}".`,
   };
@@ -73,11 +78,12 @@ function removedField(
   engine: string,
   { tables }: Replica,
   schemas: readonly TableSchema[],
-): Problem | undefined {
+): FoundProblem | undefined {
   for (const { schema, scan } of scansOf(tables.catalog, schemas)) {
     const titles = withoutMigration(scan.required ?? [], schema).map(({ path }) => titleOfPath(path));
     if (titles.length === 0) continue;
     return {
+      isBlocking: true,
       what: `In the engine ${engine}, the new schema of ${schema.name} removes fields that other nodes still require: ${[...new Set(titles)].join(', ')}.`,
       hint: `Those nodes would read new rows that lack the fields. So a node with this schema does not become ready after its start, and refuses to write such rows. Make the fields optional in an earlier rollout, or add a migration whose "down" restores them. To go on although those nodes can neither rely on the fields nor change a row without them, run "coterie accept-rows ${engine} ${schema.name}".`,
     };
@@ -91,7 +97,7 @@ function unfit(
   { schema: { name }, table, scan }: ScanTask,
   isBlocking: boolean,
   otherTables: readonly string[],
-): Problem | undefined {
+): FoundProblem | undefined {
   const listed = unfitRows(store, scan).filter(({ isOlder }) => !isBlocking || !isOlder);
   if (listed.length === 0) return undefined;
   const size = rowCountOf(store, table.name);
@@ -107,6 +113,7 @@ function unfit(
     ? `If you have renamed the field, add a migration that moves its values, or roll back. ${listing} If the fields are unrelated, ${accepting}`
     : `Give a new field a constant default, add a migration, repair the rows, or roll back. ${listing} To go on with the rows as they are, ${accepting}`;
   return {
+    isBlocking,
     what: `In the engine ${engine}, ${share} ${verb} fit the ${isBlocking ? 'new ' : ''}schema${when}: ${examplesOf(listed)}.${others}`,
     hint: isBlocking
       ? `A node with this schema fails to read these rows, and does not become ready after its start. ${remedies}`

@@ -13,6 +13,8 @@ export interface Installation {
   readonly unit: string | undefined;
   /** The folder of a daemon's project, which contains all three files. */
   readonly project?: string;
+  /** The state folder, if the unit chooses it. */
+  readonly stateDir?: string;
 }
 
 /** That of the system package, and of every installation that is not a daemon's project. */

@@ -1,5 +1,5 @@
-import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { execFile, type ExecFileOptions } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -12,6 +12,7 @@ import { ownerOf } from '../../owner.js';
 import { connectAdmin } from './admin.js';
 import { keyfileOf } from '../../conf-text.js';
 import { mustRunProject, workingDirectoryIn, type Installation } from './installation.js';
+import { forgetLaunch, launchOf, optionOf, savedLaunch, saveLaunch, type Launch } from './launch.js';
 import {
   CONF,
   contentOf,
@@ -27,6 +28,7 @@ import { nodeView } from './node-view.js';
 import { refusal, waitFor } from './refusal.js';
 
 const COROSYNC_CONF = '/etc/corosync/corosync.conf';
+const QDEVICE = 'corosync-qdevice.service';
 
 /** Milliseconds for a daemon to stop, as in the unit, and to become ready. */
 const TIMEOUT = 100_000;
@@ -35,7 +37,10 @@ const SILENCE = 5000;
 
 /** The daemon of this machine: a unit of systemd if the installation has one, otherwise a detached process. */
 export class Service {
-  private readonly runDir = defaultRunDir();
+  /** The units that have stopped with the daemon. They stay stopped if a start of the daemon fails. */
+  private readonly dependents = new Set<string>();
+  /** How the daemon was started, if that is known. */
+  private launch: Launch | undefined;
 
   private constructor(
     readonly kind: 'systemd' | 'detached',
@@ -43,7 +48,85 @@ export class Service {
     /** The folder of the package of the command `coterie`. */
     private readonly cli: string,
     private readonly say: (line: string) => void,
+    readonly runDir: string = defaultRunDir(),
   ) {}
+
+  /** Finds the daemon as it runs, or as it has run last. Refuses one that `cycle` could not start in the same way. */
+  static async existing(installation: Installation, cli: string, runDir: string): Promise<Service> {
+    const { unit, conf } = installation;
+    const hasUnit = existsSync('/run/systemd/system') && unit !== undefined && (await isLoaded(unit));
+    const ofKind = (kind: Service['kind']): Service => new Service(kind, installation, cli, () => {}, runDir);
+    const detached = ofKind('detached');
+    const pid = detached.pid();
+    const launch = pid === undefined ? savedLaunch(runDir) : launchOf(pid);
+    const main = hasUnit ? Number(await property(unit, 'MainPID')) : 0;
+    const isDown = pid === undefined && !(await detached.listens());
+    const isOfUnit = main > 0 ? (pid ?? main) === main : isDown && launch === undefined;
+    const service = hasUnit && isOfUnit && (await usesUnit(installation)) ? ofKind('systemd') : detached;
+    service.launch = launch;
+    if (service !== detached) return service;
+    if (!isDown && (pid === undefined || !launch!.isDetached || (await isMainProcess(pid))))
+      throw refusal(`the node in ${runDir} is run by a container, a terminal or another supervisor`);
+    if (launch !== undefined && (launch.uid !== process.getuid?.() || !existsSync(launch.cwd)))
+      throw refusal(`the daemon was started by another user, or in a folder that is gone (${launch.cwd})`);
+    // `coterie cluster` starts a daemon without further flags, and that daemon leaves this file.
+    const hasRun = (): boolean => readdirSync(service.stateDir).some((name) => name.startsWith('ringid_'));
+    if (launch === undefined && !(existsSync(conf) && attempt(hasRun)))
+      throw refusal(`no daemon runs in ${runDir}, and neither a unit nor ${conf} tells how to start one`);
+    return service;
+  }
+
+  get conf(): string {
+    return optionOf(this.launch, 'config') ?? this.installation.conf;
+  }
+
+  get stateDir(): string {
+    return (
+      optionOf(this.launch, 'state-dir') ?? this.installation.stateDir ?? stateDirOf(textIn(this.conf) ?? '')
+    );
+  }
+
+  /**
+   * Stops the daemon for `change`, and starts it as it was started before. It does not wait for readiness.
+   * @param timeout milliseconds for the start
+   */
+  async cycle(change: () => void, timeout: number): Promise<void> {
+    const { unit } = this.installation;
+    if (this.kind === 'systemd') {
+      for (const each of await runningDependents()) this.dependents.add(each);
+      // The device has stopped with a daemon that is down.
+      if (this.pid() === undefined && (await property(QDEVICE, 'UnitFileState')) === 'enabled')
+        this.dependents.add(QDEVICE);
+    } else if (this.launch !== undefined) saveLaunch(this.runDir, this.launch);
+    await this.stop(true);
+    try {
+      change();
+    } finally {
+      if (this.kind === 'systemd') {
+        // A version that keeps crashing uses up the unit's limit of starts. systemd may have unloaded a stopped unit.
+        await run('systemctl', 'reset-failed', unit!).catch(() => undefined);
+        await runWith({ timeout }, 'systemctl', 'start', unit!);
+        if (this.dependents.size > 0) await run('systemctl', 'start', '--no-block', ...this.dependents);
+      } else {
+        const { command = this.detachedCommand(), cwd = '/', env = process.env } = this.launch ?? {};
+        await runWith({ cwd, env, timeout }, ...command);
+      }
+    }
+  }
+
+  /** Ends a series of cycles. The next start of a running daemon is up to its operator again. */
+  release(): void {
+    if (this.pid() !== undefined) forgetLaunch(this.runDir);
+  }
+
+  /** Returns what the daemon of a unit has logged last as an error. */
+  async lastError(since: Date): Promise<string | undefined> {
+    if (this.kind !== 'systemd') return undefined;
+    const time = `--since=@${Math.floor(since.getTime() / 1000)}`;
+    const ofUnit = `_SYSTEMD_UNIT=${this.installation.unit}`;
+    const log = await run('journalctl', '--output=cat', '--lines=200', time, ofUnit).catch(() => '');
+    return log.split('\n').findLast((line) => line.includes('COTERIE_E_'));
+  }
 
   /** Refuses a machine that serves a cluster with another configuration file. */
   static async find(installation: Installation, cli: string, say: (line: string) => void): Promise<Service> {
@@ -115,7 +198,7 @@ export class Service {
       }));
       if (isNew && unusable.length > 0)
         throw refusal(
-          `the daemon cannot become ready: ${unusable.join('; ')}. Install the versions that "coterie status" shows on the other nodes, and repeat the command`,
+          `the daemon cannot become ready: ${unusable.join('; ')}. The daemon keeps running. Bring this machine up to date with "coterie rollout", giving it the cluster's plugins and all hosts, and then repeat "coterie cluster join"`,
         );
       if (waiting !== undefined && waiting !== said.waiting && performance.now() - said.at > SILENCE) {
         this.say(`The daemon is not ready yet: ${printable(waiting)}.`);
@@ -132,10 +215,8 @@ export class Service {
       await run('systemctl', 'start', unit!);
       return this.say(`The daemon runs as ${unit} of systemd, and starts with the machine.`);
     }
-    const core = dirname(createRequire(join(this.cli, 'package.json')).resolve('@coterie/core/package.json'));
-    const args = ['-c', conf, ...(project === undefined ? [] : ['--project', project])];
     if (!(await this.listens())) {
-      await run(process.execPath, join(core, 'bin', 'coteried.js'), ...args).catch(async (error: unknown) => {
+      await run(...this.detachedCommand()).catch(async (error: unknown) => {
         // The daemon of an interrupted command may have been faster.
         if (!(await this.listens())) throw error;
       });
@@ -147,23 +228,36 @@ export class Service {
     );
   }
 
-  private async stop(): Promise<void> {
+  private detachedCommand(): [string, ...string[]] {
+    const { conf, project } = this.installation;
+    const core = dirname(createRequire(join(this.cli, 'package.json')).resolve('@coterie/core/package.json'));
+    const args = ['-c', conf, ...(project === undefined ? [] : ['--project', project])];
+    return [process.execPath, join(core, 'bin', 'coteried.js'), ...args];
+  }
+
+  /** @param mayKill kills a detached daemon that does not stop in time, as systemd would */
+  private async stop(mayKill = false): Promise<void> {
     const { unit } = this.installation;
     if (this.kind === 'systemd' && (await isLoaded(unit!))) await run('systemctl', 'stop', unit!);
     // A daemon that starts listens before it writes its pid, and one that stops removes its pid before it has saved
     // all.
     let pid: number | undefined;
-    await waitFor(TIMEOUT, async () => {
+    const hasStopped = async (): Promise<string | undefined> => {
       if (pid === undefined) {
         if (!(await this.listens())) return undefined;
         pid = this.pid();
         if (pid !== undefined) process.kill(pid, 'SIGTERM');
       }
       return pid === undefined || isDaemon(pid) ? 'the earlier daemon has not stopped' : undefined;
+    };
+    await waitFor(TIMEOUT, hasStopped).catch((error: unknown) => {
+      if (!mayKill || pid === undefined) throw error;
+      process.kill(pid, 'SIGKILL');
+      return waitFor(TIMEOUT, hasStopped);
     });
   }
 
-  private pid(): number | undefined {
+  pid(): number | undefined {
     const pid = Number(contentOf(join(this.runDir, 'coteried.pid'))?.toString());
     return pid > 0 && isDaemon(pid) ? pid : undefined;
   }
@@ -211,6 +305,12 @@ function isDaemon(pid: number): boolean {
   return attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1'))?.includes('coteried') ?? false;
 }
 
+/** Whether some unit of systemd supervises this process. */
+async function isMainProcess(pid: number): Promise<boolean> {
+  const unit = /\/([^/\n]+\.service)$/m.exec(textIn(`/proc/${pid}/cgroup`) ?? '')?.[1];
+  return unit !== undefined && Number(await property(unit, 'MainPID').catch(() => '')) === pid;
+}
+
 /** The units that systemd stops with the daemon, such as corosync-qdevice.service. */
 async function runningDependents(): Promise<string[]> {
   const running: string[] = [];
@@ -223,9 +323,17 @@ async function property(unit: string, name: string): Promise<string> {
   return (await run('systemctl', 'show', '--value', '--property', name, unit)).trim();
 }
 
-async function run(program: string, ...args: readonly string[]): Promise<string> {
+function run(program: string, ...args: readonly string[]): Promise<string> {
+  return runWith({}, program, ...args);
+}
+
+async function runWith(
+  options: Pick<ExecFileOptions, 'cwd' | 'env' | 'timeout'>,
+  program: string,
+  ...args: readonly string[]
+): Promise<string> {
   try {
-    return (await promisify(execFile)(program, args, { cwd: '/' })).stdout;
+    return (await promisify(execFile)(program, args, { cwd: '/', ...options })).stdout;
   } catch (cause) {
     const { stderr = '', message } = cause as Error & { stderr?: string };
     throw refusal(`"${[program, ...args].join(' ')}" has failed: ${stderr.trim() || message}`, cause);
