@@ -16,7 +16,7 @@ import {
 const SOAK = 10_000;
 /** A starting engine checks the rows again that earlier code has found to be unfit. That takes less than this time. */
 const RECHECK = 3000;
-const POLL = 500;
+const POLL = 1000;
 /** Milliseconds after which the node says what it is waiting for. */
 const SILENCE = 5000;
 
