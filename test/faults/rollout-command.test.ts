@@ -1,16 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  describeWith,
-  file,
-  isAlive,
-  program,
-  root,
-  rotate,
-  temporaryFolder,
-  until,
-} from '@coterie/test-support';
+import { describeWith, file, program, root, rotate, temporaryFolder, until } from '@coterie/test-support';
 import { packStock } from '@coterie/test-support/projects/stock-plugin';
 import { OPERATOR, SshCluster, SSHD, type Layout } from './ssh-cluster.js';
 
@@ -99,12 +90,11 @@ const CASES: readonly Case[] = [
     run: (cluster) =>
       cluster.whileWriting(async () => {
         const crashesAt = join(cluster.folder, 'crash');
+        writeFileSync(cluster.gate, '');
         const first = cluster.rollout(packStock(cluster.folder, '2.0.0', { crashesAt }));
         await first.says(/node1 changes its plugins/);
-        // The node waits for the stopped command, and so keeps its lock.
-        first.child.kill('SIGSTOP');
         await cluster.rollout().ends(1, /node1: another rollout is working/);
-        first.child.kill('SIGCONT');
+        rmSync(cluster.gate);
         await first.says(/node1 restarts/);
         process.kill(-first.child.pid!, 'SIGKILL');
         writeFileSync(crashesAt, '');
@@ -117,17 +107,10 @@ const CASES: readonly Case[] = [
     ...TWO_NODE,
     run: (cluster) =>
       cluster.whileWriting(async () => {
-        const crashesAt = join(cluster.folder, 'crash');
-        const before = cluster.pid(1);
-        const first = cluster.rollout(packStock(cluster.folder, '2.0.0', { crashesAt }));
-        await first.says(/node1 restarts/);
-        await until(() => !isAlive(before), 'the stop', PATIENCE);
-        await cluster.shows(1, /stock .*2\.0\.0/, 'plugins');
-        await cluster.machine(1).must('fuser', '--kill', '/run/coterie.rollout');
-        await first.ends(1, /node1: the connection is lost/);
-        const onTrial = cluster.pid(1);
-        writeFileSync(crashesAt, '');
-        await until(() => !isAlive(onTrial), 'the crash', PATIENCE);
+        const atStart = 'fuser --kill /run/coterie.rollout; exit 1';
+        await cluster
+          .rollout(packStock(cluster.folder, '2.0.0', { atStart }))
+          .ends(1, /node1: the connection is lost/);
         const tarball = packStock(cluster.folder, '2.0.1', { failsOn: 'node1' });
         await cluster.rollout(tarball).ends(1, /^node1 changes/, allRun(cluster, '1.0.0'));
       }),

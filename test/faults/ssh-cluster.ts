@@ -55,6 +55,8 @@ export class Running {
 /** Machines in namespaces, each with an sshd and a detached daemon that runs stock 1.0.0. */
 export class SshCluster implements AsyncDisposable {
   readonly folder = temporaryFolder('coterie-ssh-');
+  /** While this file exists, npm waits on the nodes. */
+  readonly gate = join(this.folder, 'gate');
   readonly ids: readonly number[];
   private readonly machines = new Map<number, Machine>();
   private readonly children: ChildProcess[] = [];
@@ -175,6 +177,8 @@ export class SshCluster implements AsyncDisposable {
     mkdirSync(join(folder, 'bin'));
     write('bin/ssh', '#!/bin/sh', `exec /usr/bin/ssh -F ${folder}/ssh_config "$@"`);
     write('bin/coterie', '#!/bin/sh', `exec ${process.execPath} ${CLI} "$@"`);
+    const npm = execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim();
+    write('bin/npm', '#!/bin/sh', `while [ -e ${this.gate} ]; do sleep 1; done`, `exec ${npm} "$@"`);
     write('known_hosts', `* ${readFileSync(join(folder, 'host.pub'), 'utf8')}`);
     write(
       'ssh_config',

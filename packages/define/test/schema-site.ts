@@ -115,6 +115,11 @@ export class Site {
     return String(this.key(node, 'runtime.state.waiting') ?? '');
   }
 
+  /** Whether the status would show the code `unfitRows` while the node waits. */
+  isBlocked(node: number): boolean {
+    return this.key(node, 'runtime.state.blocking.unfit.ipam') !== undefined;
+  }
+
   /** What the status says of this kind of problem, or an empty string. */
   problem(node: number, kind: string): string {
     return String(this.key(node, `runtime.problem.ipam.${kind}`) ?? '');

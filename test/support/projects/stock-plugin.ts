@@ -11,13 +11,15 @@ export interface Flaws {
   readonly failsOn?: string;
   /** The daemon is killed when this file exists. */
   readonly crashesAt?: string;
+  /** A shell command that the daemon runs when it loads the plugin. */
+  readonly atStart?: string;
   /** The schema requires a field that the stored rows lack. */
   readonly isUnfit?: boolean;
 }
 
 /** Returns the path of a new tarball below `folder`. */
 export function packStock(folder: string, version: string, flaws: Flaws = {}): string {
-  const { name = 'stock', failsOn = '', crashesAt = '', isUnfit = false } = flaws;
+  const { name = 'stock', failsOn = '', crashesAt = '', atStart = '', isUnfit = false } = flaws;
   const work = mkdtempSync(join(folder, 'pack-'));
   const manifest = { manifest: 1, kind: 'engine', name, entry: './plugin.js', sdk: '^0.1.0' };
   const coterie = { ...manifest, service: { number: serviceOf(name) } };
@@ -37,12 +39,14 @@ export function packStock(folder: string, version: string, flaws: Flaws = {}): s
   writeFileSync(join(work, 'package/package.json'), JSON.stringify({ ...json, coterie }));
   writeFileSync(
     join(work, 'package/plugin.js'),
-    `import { existsSync } from 'node:fs';
+    `import { execSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { defineEngine, table } from '@coterie/sdk/define';
 const isDaemon = process.argv.some((word) => word === '-f' || word === '--detached');
 if (isDaemon && hostname() === '${failsOn}') throw new Error('a library of this machine is too old');
 if (isDaemon && '${crashesAt}') setInterval(() => existsSync('${crashesAt}') && process.kill(process.pid, 'SIGKILL'), 200);
+if (isDaemon && '${atStart}') execSync('${atStart}');
 export const plugin = defineEngine({
   name: '${name}',
   tables: { items: table(${JSON.stringify(row)}) },

@@ -16,7 +16,6 @@ import type { Session } from './session.js';
 /** Milliseconds in which the others recover from the last restart, and a quorum device casts its vote again. */
 const SETTLING = 60_000;
 const POLL = 1000;
-const UNKNOWN: Look = { pid: undefined, view: undefined, isOnTrial: false };
 
 export interface Surroundings {
   connect(host: string): Session;
@@ -162,11 +161,12 @@ export class Walk {
     isImminent = true,
   ): Promise<string | undefined> {
     for (let waited = 0; ; waited += POLL) {
-      const looks = await Promise.all(this.sessions.map(lookAt));
-      const own = looks[this.sessions.indexOf(session)];
-      const others = looks.filter((look) => look !== own).map((look) => look ?? UNKNOWN);
+      const looks = await Promise.all(this.nodes.map((node) => lookAt(node.session)));
+      const own = looks[this.nodes.findIndex((node) => node.session === session)];
+      const others = looks.filter((look) => look !== own).filter((look) => look !== undefined);
       // With `two_node`, a version that fails on one node can stop both, and only its removal helps.
-      const isOnlyWayOut = direction === 'back' && looks.every((look) => !isReady(look ?? UNKNOWN));
+      const isOnlyWayOut =
+        direction === 'back' && looks.every((look) => look !== undefined && !isReady(look));
       const isFree = this.change.force || own?.pid === undefined || isOnlyWayOut;
       const shortfall = isFree ? undefined : shortfallOf(others);
       this.hasStopped ||= shortfall === undefined && isImminent;

@@ -149,6 +149,7 @@ describe('a schema that the stored rows do not fit', function () {
     assert.equal(await site.deploy(1, withCredits), false);
     assert.equal(site.waiting(1), 'ipam: stored rows of devices do not fit its new schema');
     const problem = await site.problems();
+    assert.deepEqual([site.isBlocked(1), site.isBlocked(2)], [true, false]);
     assert.match(
       problem,
       /^In the engine ipam, 4 of the 5 rows of devices \(80 %\) do not fit the new schema: rows "d0", "d1", "d2" and others: \/credits /,
@@ -168,7 +169,7 @@ describe('a schema that the stored rows do not fit', function () {
     );
     await site.on(1).remove('d3');
     assert.ok(await site.becomesReady(1));
-    assert.equal(await site.problems(), '');
+    assert.deepEqual([await site.problems(), site.isBlocked(1)], ['', false]);
   });
 
   it('stops the next node, and not the ready one, when old code writes another such row', async () => {
@@ -304,6 +305,7 @@ describe('a removal that stops the rollout', function () {
     await assert.rejects(site.on(1).get('d1'), /may be the removed table devices under another name/);
     assert.equal(await site.becomesReady(1), false);
     assert.match(await site.problems(), /storedAs: 'devices'.*"coterie accept-rows ipam devices"/s);
+    assert.ok(site.isBlocked(1));
     assert.equal(await site.accept(2), true);
     assert.ok(await site.becomesReady(1));
     assert.deepEqual([await site.on(1).get('d1'), await site.problems()], [undefined, '']);
@@ -350,7 +352,7 @@ describe('older faults', function () {
       await site.problems(2),
       /1 of the 3 rows of devices \(33 %\) does not fit the schema: row "d1"/,
     );
-    assert.ok(site.isReady(2));
+    assert.deepEqual([site.isReady(2), site.isBlocked(2)], [true, false]);
     await site.rollOut(wide);
     await site.rollOut(narrow);
     assert.deepEqual(await site.on(2).get('d1'), { host: 'h1', colour: 'blue' });
