@@ -82,7 +82,7 @@ export class SshCluster implements AsyncDisposable {
     }
     this.configureSsh();
     const key = randomBytes(256);
-    const installed = this.install();
+    const installed = await this.install();
     await Promise.all(
       ids.map(async (id) => {
         const machine = this.machine(id);
@@ -202,36 +202,26 @@ export class SshCluster implements AsyncDisposable {
   }
 
   /** Returns the folder that each node receives. */
-  private install(): string {
-    const add = (project: string, draft: string): void =>
-      void execFileSync(
-        process.execPath,
-        [CLI, 'plugins', 'add', packStock(draft, '1.0.0'), '--project', project],
-        {
-          stdio: 'pipe',
-        },
-      );
+  private async install(): Promise<string> {
+    const add = (folder: string): string[] => [CLI, 'plugins', 'add', packStock(folder, '1.0.0')];
     if (this.layout.isGenerated) {
       const made = sharedSync(cached('stock-daemon', checkoutKey()), (draft) => {
         const cwd = generate({ kind: 'daemon', packageName: 'shop' }, draft).project.directory;
         execFileSync('npm', ['install', '--no-audit', '--prefer-offline'], { cwd, stdio: 'pipe' });
-        add(cwd, draft);
+        execFileSync(process.execPath, add(draft), { cwd, stdio: 'pipe' });
       });
       return join(made, 'shop');
     }
     const root = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { coterie?: object };
-    writeFileSync(
-      join(this.folder, 'root.json'),
-      JSON.stringify({ ...root, coterie: { ...root.coterie, project: PLUGINS } }),
-    );
-    const plugins = join(this.folder, 'plugins');
+    const coterie = { ...root.coterie, project: PLUGINS };
+    writeFileSync(join(this.folder, 'root.json'), JSON.stringify({ ...root, coterie }));
     const shipped = readFileSync(join(ROOT, 'packaging/coterie/files', PLUGINS, 'package.json'), 'utf8');
-    mkdirSync(plugins);
-    writeFileSync(
-      join(plugins, 'package.json'),
-      shipped.replaceAll('/usr/lib/coterie/node_modules/@coterie', join(ROOT, 'packages')),
-    );
-    add(plugins, this.folder);
-    return plugins;
+    const ours = shipped.replaceAll('/usr/lib/coterie/node_modules/@coterie', join(ROOT, 'packages'));
+    // npm makes relative links, so it has to run at the path that the nodes use.
+    const machine = this.machine(OPERATOR);
+    machine.write(join(PLUGINS, 'package.json'), ours);
+    await machine.must(process.execPath, ...add(this.folder), '--project', PLUGINS);
+    await machine.must('cp', '-a', PLUGINS, this.folder);
+    return join(this.folder, 'plugins');
   }
 }
