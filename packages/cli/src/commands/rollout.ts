@@ -58,7 +58,7 @@ export default class Rollout extends Command {
 
   async run(): Promise<Answer> {
     const { argv, flags } = await this.parse(Rollout);
-    const { remove = [], project, force = false } = flags;
+    const { remove = [], project, force } = flags;
     const hosts = flags.hosts.split(',');
     const wrong = hosts.find((host, index) => !HOST.test(host) || hosts.indexOf(host) < index);
     if (wrong !== undefined) throw usage(`"${wrong}" in --hosts is no host name, or is named twice`);
@@ -72,7 +72,7 @@ export default class Rollout extends Command {
     const options = {
       remove,
       force,
-      ignoreScripts: flags['ignore-scripts'] ?? false,
+      ignoreScripts: flags['ignore-scripts'],
       timeout: flags.timeout * 1000,
     };
     const change = { ...options, tarballs: tarballsOf(argv as string[], options) };
