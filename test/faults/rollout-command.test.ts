@@ -47,7 +47,7 @@ async function takesBackFailingVersion(cluster: SshCluster): Promise<void> {
   await cluster.whileWriting(() =>
     cluster
       .rollout(tarball)
-      .ends(1, /node2 has failed: .*is too old/, /are back on node2, node1\./, allRun(cluster, '1.0.0')),
+      .ends(1, /node2 has failed: [^]*is too old/, /are back on node2, node1\./, allRun(cluster, '1.0.0')),
   );
   assert.deepEqual(cluster.ids.map(files), before);
 }

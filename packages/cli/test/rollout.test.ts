@@ -279,7 +279,13 @@ describe('"coterie rollout"', () => {
       assert.deepEqual([cluster.starts, installed()], [['1 new', '1 old'], 'old old old']);
     });
 
-    it('restarts such a node if its daemon has restarted meanwhile', async () => {
+    it('restores nothing if the node could not keep its files', async () => {
+      one.keep = () => (one.start(), assert.fail('the disk is full'));
+      assert.match((await cluster.rollout('new')).text, /^n1 has failed: the disk is full/);
+      assert.deepEqual([cluster.starts, installed()], [[], 'old old old']);
+    });
+
+    it('restarts a node whose installer has refused if its daemon has restarted meanwhile', async () => {
       one.onInstall = () => ((one.installed = 'half'), one.start(), assert.fail('refused'));
       await cluster.rollout('new');
       assert.deepEqual([cluster.starts, one.running], [['1 old'], 'old']);

@@ -112,7 +112,7 @@ describeWith([...needs, program('ip')], '"coterie rollout" on machines with the 
     await shows(two, /^1$/m, 'cat', '/mnt/writes');
     assert.throws(
       () => rollout(tarball('2.0.0', { failsOn: 'host2' })),
-      ({ message }: Error) => /has failed: .*is too old/.test(message) && bothRun('1.0.0').test(message),
+      ({ message }: Error) => /has failed: [^]*is too old/.test(message) && bothRun('1.0.0').test(message),
     );
     two.run('systemctl', 'stop', 'writer');
     const count = readFileSync(join(two.folder, 'mnt/writes'), 'utf8').trim().split('\n').at(-1)!;

@@ -92,8 +92,10 @@ export class Step implements Requests {
     }
     const objection = failure === undefined ? await this.objection('forward') : undefined;
     // A daemon that has restarted by itself may have loaded the new plugins.
-    if ((failure ?? objection) !== undefined && earlier === undefined && (await machine.look()).pid === pid) {
-      if (machine.trial() !== undefined) machine.restore();
+    const { pid: later, isOnTrial } = await machine.look();
+    const runsEarlierCode = earlier === undefined && (later === pid || !isOnTrial);
+    if ((failure ?? objection) !== undefined && runsEarlierCode) {
+      if (isOnTrial) machine.restore();
       machine.mark(undefined);
       return { failure, obstacle: objection, added: [] };
     }
@@ -165,7 +167,7 @@ export class Step implements Requests {
     const deadline = machine.now() + this.change.timeout;
     const withLog = async (what: string): Promise<string> => {
       const error = await machine.lastError();
-      return error === undefined ? what : `the daemon has exited: ${error}`;
+      return error === undefined ? what : `${what}\nIts log says: ${error}`;
     };
     operator.say('restarts');
     try {

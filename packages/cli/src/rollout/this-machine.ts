@@ -53,7 +53,8 @@ export class ThisMachine implements Machine, Disposable {
   async survey(change: Change): Promise<Survey> {
     this.change = change;
     const daemon = await this.read();
-    if (daemon === undefined && this.service.pid() !== undefined)
+    // A version on trial may hang or keep crashing, and only a rollout takes it back.
+    if (daemon === undefined && this.service.pid() !== undefined && this.trial() === undefined)
       throw refusal(
         'its daemon does not answer, or lacks the plugin @coterie/engine-confdb: run "coterie status" there',
       );

@@ -32,9 +32,16 @@ export function launchOf(pid: number): Launch {
 }
 
 /** Returns the path that a flag of the daemon names. */
-export function optionOf(launch: Launch | undefined, name: 'config' | 'state-dir'): string | undefined {
+export function optionOf(
+  launch: Launch | undefined,
+  name: 'config' | 'state-dir' | 'run-dir',
+): string | undefined {
   if (launch === undefined) return undefined;
-  const options = { config: { type: 'string', short: 'c' }, 'state-dir': { type: 'string' } } as const;
+  const options = {
+    config: { type: 'string', short: 'c' },
+    'state-dir': { type: 'string' },
+    'run-dir': { type: 'string' },
+  } as const;
   const { values } = parseArgs({ args: launch.command.slice(1), options, strict: false });
   const given = values[name] ?? (name === 'config' ? '/etc/corosync/corosync.conf' : undefined);
   return typeof given === 'string' ? resolve(launch.cwd, given) : undefined;

@@ -60,6 +60,11 @@ export class Service {
     const pid = detached.pid();
     const launch = pid === undefined ? savedLaunch(runDir) : launchOf(pid);
     const main = hasUnit ? Number(await property(unit, 'MainPID')) : 0;
+    // Otherwise such a daemon would seem to be down, and would be stopped without a look at the votes.
+    const ofUnit = main > 0 && pid === undefined ? attempt(() => launchOf(main)) : undefined;
+    const itsRunDir = optionOf(ofUnit, 'run-dir') ?? ofUnit?.env['COTERIE_RUN_DIR'] ?? runDir;
+    if (ofUnit !== undefined && (ofUnit.uid !== process.getuid?.() || itsRunDir !== runDir))
+      throw refusal(`${unit} runs the daemon as another user, or with another run folder than ${runDir}`);
     const isDown = pid === undefined && !(await detached.listens());
     const isOfUnit = main > 0 ? (pid ?? main) === main : isDown && launch === undefined;
     const service = hasUnit && isOfUnit && (await usesUnit(installation)) ? ofKind('systemd') : detached;
@@ -72,7 +77,9 @@ export class Service {
     // `coterie cluster` starts a daemon without further flags, and that daemon leaves this file.
     const hasRun = (): boolean => readdirSync(service.stateDir).some((name) => name.startsWith('ringid_'));
     if (launch === undefined && !(existsSync(conf) && attempt(hasRun)))
-      throw refusal(`no daemon runs in ${runDir}, and neither a unit nor ${conf} tells how to start one`);
+      throw refusal(
+        `no daemon runs in ${runDir}, and neither a unit nor ${conf} tells how to start one. If this machine has a daemon, start it first`,
+      );
     return service;
   }
 
@@ -81,9 +88,8 @@ export class Service {
   }
 
   get stateDir(): string {
-    return (
-      optionOf(this.launch, 'state-dir') ?? this.installation.stateDir ?? stateDirOf(textIn(this.conf) ?? '')
-    );
+    const ofUnit = this.conf === this.installation.conf ? this.installation.stateDir : undefined;
+    return optionOf(this.launch, 'state-dir') ?? ofUnit ?? stateDirOf(textIn(this.conf) ?? '');
   }
 
   /**
