@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, file, program, root, rotate, temporaryFolder, until } from '@coterie/test-support';
+import {
+  describeWith,
+  file,
+  isAlive,
+  program,
+  root,
+  rotate,
+  temporaryFolder,
+  until,
+} from '@coterie/test-support';
 import { packStock } from '@coterie/test-support/projects/stock-plugin';
 import { OPERATOR, SshCluster, SSHD, type Layout } from './ssh-cluster.js';
 
@@ -117,13 +126,23 @@ const CASES: readonly Case[] = [
   },
   {
     title: 'sets the files of a new engine aside if it fails on its first node',
-    ...TWO_NODE,
     async run(cluster) {
-      const crashesAt = '/var/lib/elsewhere/tally_1.store';
-      await cluster.whileWriting(() =>
-        cluster
-          .rollout(packStock(cluster.folder, '1.0.0', { name: 'tally', crashesAt }))
-          .ends(1, /node1 sets the files of the new engine aside/, allRun(cluster, '1.0.0')),
+      const crashesAt = join(cluster.folder, 'crash');
+      // The node's part is paused, so that the engine does not pass before it has acknowledged a write.
+      const atStart = 'fuser -k -STOP /run/coterie.rollout';
+      const rollout = cluster.rollout(
+        packStock(cluster.folder, '1.0.0', { name: 'tally', crashesAt, atStart }),
+      );
+      await rollout.says(/node1 restarts/);
+      await cluster.shows(1, /^\{(?![^]*"error")/, 'call', 'tally', 'put', '1', '--json');
+      const pid = cluster.pid(1);
+      writeFileSync(crashesAt, '');
+      await until(() => !isAlive(pid), 'the crash', PATIENCE);
+      await cluster.machine(1).must('fuser', '-k', '-CONT', '/run/coterie.rollout');
+      await rollout.ends(1, /node1 sets the files of the new engine aside/, allRun(cluster, '1.0.0'));
+      assert.match(
+        await cluster.machine(1).must('find', '/var/lib/elsewhere'),
+        /before-[^/]*\/tally_1\.store/,
       );
     },
   },
