@@ -16,7 +16,7 @@ export const archive: readonly Metric[] = [
   gauge(
     'coterie_archive_since_seconds',
     ['engine'],
-    "Time from which this node's archive of the engine is complete, in seconds since the Unix epoch",
+    "Time to which this node's archive of the engine reaches back, in seconds since the Unix epoch",
     ({ database }, give) => {
       for (const key of database.keys(SINCE))
         give(Number(database.get(key)!.value) / 1000, key.slice(SINCE.length));

@@ -203,6 +203,60 @@ describe('The reader of an archive', () => {
     assert.deepEqual(await at(LATEST, { history: '90-1', position: '2.200' }), [100, 200]);
   });
 
+  it('names the end of the lost data while the node has none, instead of denying that it has existed', async () => {
+    await (await founded()).chunk(commitsAfter(NO_POSITION, 100, 200));
+    const readerWith = (empty: string[]): Promise<ArchiveReader> =>
+      ArchiveReader.of({ folder, engines: {}, excluded: [], empty }, remark);
+    for (const moment of [300, LATEST]) {
+      await assert.rejects(
+        (await readerWith(['db'])).stateAt('db', moment),
+        literally('ends at ', 200, '. Give that time$'),
+      );
+      assert.equal(await (await readerWith([])).stateAt('db', moment), undefined);
+    }
+    assert.equal((await (await readerWith(['db'])).stateAt('db', 200))?.time, 200);
+    await founded(1, '80-1', 'unlogged');
+    await assert.rejects((await readerWith(['unlogged'])).stateAt('unlogged', LATEST), literally('ends at ', 80));
+    assert.equal(await (await readerWith([])).stateAt('unlogged', LATEST), undefined);
+  });
+
+  describe('gives only advice that works', () => {
+    const lost = commitsAfter(NO_POSITION, 100, 200);
+    const interim = commitsAfter(NO_POSITION, 500, 600);
+    for (const [what, first, second, own] of [
+      ['with one history', lost, [], { history: '90-1', position: '3.250' }],
+      ['after an empty start', lost, interim, { history: '490-2', position: '2.600' }],
+      [
+        'after an empty start and a restore',
+        [...lost, ...announcement('2.200', 800)],
+        interim,
+        { history: '90-1', position: '2.200' },
+      ],
+    ] as const)
+      it(what, async () => {
+        await (await founded()).chunk(first);
+        if (second.length > 0) await (await founded(1, '490-2')).chunk(second);
+        let followed = 0;
+        for (const node of [undefined, own])
+          for (const moment of [150, 200, 300, 500, 550, 600, 700, 800, 900, LATEST]) {
+            const refusal = await at(moment, node).then(() => '', String);
+            if (!/Give th/.test(refusal)) continue;
+            const advised = Array.from(refusal.matchAll(/ends at ([^ ,]+?)[.,] /g), ([, time]) => Date.parse(time!));
+            if (refusal.includes('"latest"')) advised.push(LATEST);
+            for (const time of advised) await assert.doesNotReject(at(time, node), refusal);
+            followed += advised.length;
+          }
+        if (first === lost) assert.ok(followed > 0);
+        else await assert.rejects(at(600), /490-2 ends at .* 90-1 ends at .*\. Move the others out of/);
+      });
+
+    it('to a command that takes no moment', async () => {
+      await (await founded()).chunk(lost);
+      await (await founded(1, '490-2')).chunk(interim);
+      await assert.rejects(since(0), /ends at \S+\. Move the others out of/);
+    });
+  });
+
   it('says why it lacks an engine', async () => {
     await founded();
     const reader = await open({ history: '90-1' });

@@ -16,7 +16,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answerReader } from '../dist/archive/answer.js';
-import { contentsOf } from '../dist/archive/files.js';
+import { contentsOf, timeInName } from '../dist/archive/files.js';
 import { timeOf } from '../dist/archive/positions.js';
 import { ArchivingNode, FakeRing, HOUR, movableClocks, now, type NodeOptions } from './archiving-node.js';
 import { temporaryFolders } from './folder.js';
@@ -55,6 +55,7 @@ describe('The archive', () => {
   const backups = (node: ArchivingNode): string[] => node.files.filter((file) => file.endsWith('.backup'));
   const ownFolder = (node: ArchivingNode): string => node.archive.engines.get('shop')!.folder.path;
   const since = (node: ArchivingNode): unknown => node.keys.get('runtime.archive.since.shop')?.value;
+  const gapEnd = (node: ArchivingNode): unknown => node.keys.get('runtime.archive.gap_end.shop')?.value;
 
   /** Adds a file that takes no space on the disk. */
   function plant(folder: string, name: string, bytes: number): string {
@@ -73,6 +74,7 @@ describe('The archive', () => {
       folder: join(folder, 'archive'),
       engines: { shop: { history: '1000-1', position: ring.position } },
       excluded: ['web'],
+      empty: [],
     });
     assert.deepEqual(await node.texts(), ['first', 'secret', 'é😀\nlast']);
     assert.equal(backups(node).length, 1);
@@ -191,11 +193,26 @@ describe('The archive', () => {
       const node = start(1, folder);
       await node.settle();
       assert.equal(backups(node).length, 2);
-      assert.notEqual(since(node), reach);
+      assert.equal(since(node), reach);
+      assert.equal(gapEnd(node), BigInt(Math.max(...backups(node).map(timeInName))));
       start(2, dirname(peers[0]!.archive.folder!));
       await node.settle();
       assert.ok((await node.texts()).includes('missed'));
+      assert.deepEqual([since(node), gapEnd(node)], [reach, undefined]);
+    });
+
+    it('still reaches as far back after all nodes were killed with a commit in their memory', async () => {
+      const folder = newFolder();
+      const killed = await used(1, folder);
+      const reach = since(killed);
+      assert.equal(gapEnd(killed), undefined);
+      await killed.stop();
+      ring.write('only in the store');
+      advance(1000);
+      const node = start(1, folder);
+      await node.settle();
       assert.equal(since(node), reach);
+      assert.ok(Number(gapEnd(node)) >= Number(reach) + 1000);
     });
   });
 
@@ -288,6 +305,67 @@ describe('The archive', () => {
         await node.settle();
         assert.equal(node.problem('history'), undefined);
       });
+
+    /** Ticks as often as the node would in three seconds, but without waiting for its backups. */
+    async function soonReported(node: ArchivingNode): Promise<string | undefined> {
+      for (let second = 0; second < 3; second++) {
+        advance(1000);
+        node.archive.tick();
+        if (node.unsafePosition === undefined) await node.rest();
+      }
+      return node.problem('history');
+    }
+
+    for (const [what, isWritten, unsafePosition] of [
+      ['is empty', false, undefined],
+      ['has new data', true, undefined],
+      ['has a backup that waits for a write to become safe', true, '2.1'],
+    ] as const)
+      it(`is reported as soon as the new cluster has quorum, if that ${what}`, async () => {
+        const archive = newFolder();
+        await (await used(1, newFolder(), { archive })).stop();
+        const empty = new FakeRing('2000-7');
+        const node = start(1, newFolder(), { archive }, empty);
+        node.quorate = false;
+        assert.equal(await soonReported(node), undefined);
+        [node.quorate, node.unsafePosition] = [true, unsafePosition];
+        if (isWritten) empty.write('new');
+        assert.match((await soonReported(node)) ?? '', /shop\/1000-1\./);
+      });
+
+    it('is told apart from the archive of a removed engine in the answer to a reader', async () => {
+      const answers = [{}, { engine: null }].map((options) =>
+        answerReader(start(1, newFolder(), options, new FakeRing()).archive, ''),
+      );
+      assert.deepEqual(
+        (await Promise.all(answers)).map(({ empty }) => empty),
+        [['shop'], []],
+      );
+    });
+
+    it('is not reported on a wiped node that receives the data of the same history', async () => {
+      const archive = newFolder();
+      await (await used(1, newFolder(), { archive })).stop();
+      assert.equal(await soonReported(start(1, newFolder(), { archive })), undefined);
+    });
+
+    it('is reported as soon as a new ring replaces the history of an engine without tables', async () => {
+      const node = await used(1, newFolder(), { hasTables: false });
+      ring.history = '500-7';
+      node.store.onView();
+      assert.match((await soonReported(node)) ?? '', /shop\/1000-1\./);
+    });
+
+    it('is reported at once when a node without a quorum provider sets it aside', async () => {
+      const archive = newFolder();
+      ring = new FakeRing('1-0');
+      await (await used(1, newFolder(), { archive })).stop();
+      ring = new FakeRing('1-0');
+      const node = start(1, newFolder(), { archive });
+      await soonReported(node);
+      ring.write('new');
+      assert.match((await soonReported(node)) ?? '', /shop\/1-\d{13}\./);
+    });
 
     it('is set aside if a node without a quorum provider begins again', async () => {
       const archive = newFolder();

@@ -39,7 +39,7 @@ export class FakeRing {
   position = NO_POSITION;
   messages = 0;
 
-  constructor(readonly history = '1000-1') {}
+  constructor(public history = '1000-1') {}
 
   write(text: string, time = Math.max(now(), timeOf(this.position))): void {
     const follows = this.position;
@@ -120,6 +120,12 @@ export class ArchivingNode {
 
   problem(kind: 'lag' | 'history'): string | undefined {
     return this.keys.get(`runtime.problem.store.archive_${kind}`)?.value as string | undefined;
+  }
+
+  /** Waits for the work that the archive has begun. */
+  async rest(): Promise<void> {
+    for (const each of this.archive.engines.values()) await each['tending'];
+    await this.archive['disk'].backups.run(() => Promise.resolve());
   }
 
   /** Lets the archive finish all work that is due, and publish its state. */

@@ -37,7 +37,8 @@ export async function answerReader(archive: Archive, only: string): Promise<Arch
         ...(problem && { problem }),
       };
   });
-  return { folder: folder!, engines, excluded };
+  const empty = names.filter((name) => !Object.hasOwn(engines, name));
+  return { folder: folder!, engines, excluded, empty };
 }
 
 /** Brings an engine's archive up to date. Returns why that has failed, if it has. */

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { reportProblem, value, type Database, type DatabaseValue } from '@coterie/sdk';
+import type { EngineArchive } from './engine-archive.js';
 
 const KEYS = 'runtime.archive.';
 const MAX_LAG_MS = 10_000;
@@ -11,8 +12,7 @@ export interface ArchiveState {
   readonly isLimited: boolean;
   readonly lagMs: number;
   readonly error: string | undefined;
-  /** By the name of the engine, the earliest time from which its archive is complete. */
-  readonly since: ReadonlyMap<string, number | undefined>;
+  readonly engines: ReadonlyMap<string, Pick<EngineArchive, 'since' | 'completeSince'>>;
   /** The folders of other histories, relative to the archive. */
   readonly foreign: readonly string[];
 }
@@ -21,15 +21,19 @@ export interface ArchiveState {
 export function report(database: Database, state: ArchiveState): void {
   const { folder, lagMs, error = 'its folder does not answer', foreign } = state;
   const keys = new Map<string, DatabaseValue>();
-  if (state.since.size > 0) {
+  if (state.engines.size > 0) {
     keys.set(`${KEYS}folder`, value.string(folder));
     keys.set(`${KEYS}bytes`, value.u64(BigInt(state.bytes)));
     keys.set(`${KEYS}limited`, value.u8(Number(state.isLimited)));
     // A commit normally waits for up to a second.
     keys.set(`${KEYS}lag_seconds`, value.u32(Math.floor(lagMs / 1000)));
   }
-  for (const [engine, since] of state.since)
-    if (since !== undefined) keys.set(`${KEYS}since.${engine}`, value.u64(BigInt(since)));
+  for (const [engine, { since, completeSince }] of state.engines) {
+    if (since === undefined) continue;
+    keys.set(`${KEYS}since.${engine}`, value.u64(BigInt(since)));
+    if (completeSince !== undefined && completeSince > since)
+      keys.set(`${KEYS}gap_end.${engine}`, value.u64(BigInt(completeSince)));
+  }
   for (const key of database.keys(KEYS)) if (!keys.has(key)) database.delete(key);
   for (const [key, each] of keys) database.set(key, each);
 

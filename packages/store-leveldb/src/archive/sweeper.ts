@@ -26,12 +26,12 @@ export interface SweeperHost {
 export class Sweeper {
   /** The size of the files that this node looks after. */
   bytes = 0;
-  /** The folders of the other histories, as `ENGINE/HISTORY`. */
-  foreign: readonly string[] = [];
   /** When files have last been deleted for lack of space. */
   evictedAt = -Infinity;
   /** Undefined until the first sweep. */
   private data: number | undefined;
+  /** The folders in which the last sweep has left files. */
+  private filled: (NodeFolder & { standing: Standing | undefined })[] = [];
   private sharesVolume = false;
   private readonly isInStateFolder: boolean;
 
@@ -42,6 +42,19 @@ export class Sweeper {
     private readonly host: SweeperHost,
   ) {
     this.isInStateFolder = (folder + sep).startsWith(join(stateFolder, sep));
+  }
+
+  /**
+   * Returns the folders of the other histories, as `ENGINE/HISTORY`. It judges the folders of the last sweep anew, because
+   * a node learns its history only after its first sweep, and the next one may have to wait for backups.
+   */
+  foreign(): string[] {
+    const names = new Set<string>();
+    for (const folder of this.filled) {
+      if (folder.standing !== 'foreign') folder.standing = this.host.standingOf(folder);
+      if (folder.standing === 'foreign') names.add(join(folder.engine, folder.history));
+    }
+    return [...names];
   }
 
   /** Makes room for these bytes. @throws Error if there is none */
@@ -61,8 +74,7 @@ export class Sweeper {
     await this.remove([...old]);
     const folders = listed.map((each) => ({ ...each, files: each.files.filter((file) => !old.has(file)) }));
     for (const each of folders) if (each.standing === 'retired' && each.files.length === 0) await prune(each);
-    const foreign = folders.filter(({ standing, files }) => standing === 'foreign' && files.length > 0);
-    this.foreign = [...new Set(foreign.map(({ engine, history }) => join(engine, history)))];
+    this.filled = folders.flatMap(({ files, ...folder }) => (files.length > 0 ? [folder] : []));
     this.data = dataBytes(folders);
     this.bytes = folders.flatMap(({ files }) => files).reduce((sum, { bytes }) => sum + bytes, 0);
     const own = await stat(this.folder).catch(ignoreMissing);

@@ -68,10 +68,8 @@ export class ArchiveReader {
   /** Returns undefined if the engine did not exist yet at that moment, or if the node had ceased to archive it. */
   stateAt(engine: string, moment: number): Promise<ArchivedState | undefined> {
     return withUsable(async () => {
-      const all = this.historiesOf(engine);
-      const found: Found[] = [];
-      for (const files of moment === LATEST ? [await this.present(engine)] : all)
-        found.push([files, await positionAt(files, moment)]);
+      const all = moment === LATEST ? [await this.present(engine, true)] : this.historiesOf(engine);
+      const found = await findingsAt(all, moment);
       if (found.every(([, { kind }]) => kind === 'unlogged')) return this.lastBackup(found, moment);
       const [files, position] = (await this.choose(found, moment)) ?? [];
       if (files === undefined || position === undefined) return undefined;
@@ -82,7 +80,7 @@ export class ArchiveReader {
   /** Yields the texts of the commits that have led to the present state, from about this time on, and the gaps. */
   async *textsSince(engine: string, since: number): AsyncGenerator<string[] | Gap, void> {
     try {
-      const files = await this.present(engine);
+      const files = await this.present(engine, false);
       const finding = await withUsable(() => positionAt(files, LATEST));
       const position =
         this.node === undefined ? 'position' in finding && finding.position : this.tipOf(files);
@@ -108,15 +106,18 @@ export class ArchiveReader {
     );
   }
 
-  /** The history that the node runs, or else the only one. */
-  private async present(engine: string): Promise<HistoryFiles> {
+  /**
+   * The history that the node runs, or else the only one.
+   * @param takesMoment whether the operator can choose another history by its time
+   */
+  private async present(engine: string, takesMoment: boolean): Promise<HistoryFiles> {
     const all = this.historiesOf(engine);
     const { history, problem } = this.node?.engines[engine] ?? {};
     if (problem !== undefined) throw this.lagging(engine, problem);
     const own = all.find((files) => files.history === history);
     if (own === undefined && history !== undefined)
       throw new RangeError(`the archive has nothing of the present data of ${engine}`);
-    if (own === undefined && all.length > 1) throw await this.severalHistories(all);
+    if (own === undefined && all.length > 1) throw await this.severalHistories(all, takesMoment);
     return own ?? all[0]!;
   }
 
@@ -143,12 +144,11 @@ export class ArchiveReader {
       !found.some(([, { kind }]) => kind === 'held')
     )
       throw new RangeError(`${momentText(moment)} is in the future`);
-    const held: [HistoryFiles, string][] = [];
-    for (const [files, finding] of found) {
-      const lasts = finding.kind === 'ended' && (await this.lasts(files, finding, found, moment));
-      if (finding.kind === 'held' || lasts) held.push([files, finding.position]);
+    const held = await this.statesIn(found, moment);
+    if (held.length > 1) {
+      const overlapping = held.map(([files]) => files);
+      throw await this.severalHistories(overlapping, false);
     }
-    if (held.length > 1) throw await this.severalHistories(held.map(([files]) => files));
     if (held.length === 1) return held[0];
     const findings = found.map(([, finding]) => finding);
     const unknown = findings.find((each) => each.kind === 'unknown');
@@ -165,12 +165,35 @@ export class ArchiveReader {
       throw new RangeError(
         `the archive of ${engine} has a gap from ${momentText(latest)} to ${momentText(next)}`,
       );
-    if (this.node !== undefined && !Object.hasOwn(this.node.engines, engine)) return undefined;
+    if (this.isRetired(engine)) return undefined;
     const problem = this.node?.engines[engine]?.problem;
     const end = `the archive of ${engine} ends at ${momentText(latest)}`;
-    throw new RangeError(
-      problem === undefined ? `${end}. Give that time, or "latest"` : `${end}, and ${problem}`,
-    );
+    if (problem !== undefined) throw new RangeError(`${end}, and ${problem}`);
+    const all = this.historiesOf(engine);
+    if (!(await this.isUnique(all, latest))) throw await this.severalHistories(all, false);
+    const hasLatest = this.node === undefined && all.length === 1;
+    throw new RangeError(`${end}. Give that time${hasLatest ? ', or "latest"' : ''}`);
+  }
+
+  /** Returns the histories that have a state for the moment, with those states. */
+  private async statesIn(found: readonly Found[], moment: number): Promise<[HistoryFiles, string][]> {
+    const held: [HistoryFiles, string][] = [];
+    for (const [files, finding] of found) {
+      const lasts = finding.kind === 'ended' && (await this.lasts(files, finding, found, moment));
+      if (finding.kind === 'held' || lasts) held.push([files, finding.position]);
+    }
+    return held;
+  }
+
+  /** A history that was restored also covers the time in which another one has stood in for it. */
+  private async isUnique(all: readonly HistoryFiles[], moment: number): Promise<boolean> {
+    return (await this.statesIn(await findingsAt(all, moment), moment)).length <= 1;
+  }
+
+  /** Whether the node has ceased to archive the engine. If it has only lost the data, the engine must not be omitted. */
+  private isRetired(engine: string): boolean {
+    const { node } = this;
+    return node !== undefined && !Object.hasOwn(node.engines, engine) && node.empty?.includes(engine) !== true;
   }
 
   /** Whether the last state of a history is known to have lasted until the moment. */
@@ -208,20 +231,21 @@ export class ArchiveReader {
     // A single node without a quorum provider always calls its present history `1-0`.
     const foundingOf = ({ history }: HistoryFiles): number =>
       history === '1-0' ? Infinity : parseInt(history, 10);
-    if (all.some((other) => foundingOf(other) < foundingOf(own))) throw await this.severalHistories(all);
+    if (all.some((other) => foundingOf(other) < foundingOf(own))) throw await this.severalHistories(all, true);
   }
 
   /** An engine without a log has only the states of its backups. */
   private async lastBackup(found: readonly Found[], moment: number): Promise<ArchivedState | undefined> {
     const [[{ engine }]] = found as [Found];
-    const isRunning = this.node === undefined || Object.hasOwn(this.node.engines, engine);
-    if (moment === LATEST && !isRunning) return undefined;
+    if (moment === LATEST && this.isRetired(engine)) return undefined;
     if (moment === LATEST && this.node !== undefined) await this.refuseAfterLoss(found[0]![0]);
     const all = await Promise.all(
       found.map(async ([files]) => (await files.bases()).map((base) => ({ files, base }))),
     );
     const backups = all.flat().sort((a, b) => a.base.time - b.base.time);
     const last = backups.findLast(({ base }) => base.time <= moment);
+    if (last !== undefined && moment === LATEST && this.node?.empty?.includes(engine) === true)
+      throw new RangeError(`the archive of ${engine} ends at ${momentText(last.base.time)}. Give that time`);
     if (last !== undefined)
       return { records: await last.files.records(last.base), time: last.base.time, isExact: false };
     if (found.every(([{ history }]) => parseInt(history, 10) > moment)) return undefined;
@@ -235,18 +259,27 @@ export class ArchiveReader {
     );
   }
 
-  private async severalHistories(all: readonly HistoryFiles[]): Promise<RangeError> {
+  /** @param canGiveTime false if no time would help, whichever history it belongs to */
+  private async severalHistories(all: readonly HistoryFiles[], canGiveTime: boolean): Promise<RangeError> {
     const ends: string[] = [];
     for (const files of all) {
       const finding = await withUsable(() => positionAt(files, LATEST));
       const time = finding.kind === 'ended' ? finding.time : (await files.bases()).at(-1)?.time;
+      canGiveTime &&= time === undefined || (await withUsable(() => this.isUnique(all, time)));
       ends.push(`${files.history} ${time === undefined ? 'is empty' : `ends at ${momentText(time)}`}`);
     }
     const { engine } = all[0]!;
+    const advice = canGiveTime ? 'Give the time at which the right one ends, or move' : 'Move';
     return new RangeError(
-      `${engine} has begun again without its data, so the archive has several histories of it: ${ends.join(', and ')}. Give the time at which the right one ends, or move the others out of ${this.folder}/${engine}`,
+      `${engine} has begun again without its data, so the archive has several histories of it: ${ends.join(', and ')}. ${advice} the others out of ${this.folder}/${engine}`,
     );
   }
+}
+
+async function findingsAt(all: readonly HistoryFiles[], moment: number): Promise<Found[]> {
+  const found: Found[] = [];
+  for (const files of all) found.push([files, await positionAt(files, moment)]);
+  return found;
 }
 
 async function historiesIn(folder: string, remark: (text: string) => void): Promise<HistoryFiles[]> {
