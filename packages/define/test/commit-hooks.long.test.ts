@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CommitHooks, definePlugin, extend, type Commit, type CommitHook } from '@coterie/sdk';
+import { CommitHooks, definePlugin, extend, value, type Commit, type CommitHook } from '@coterie/sdk';
 import { changesIn, defineEngine, table } from '@coterie/sdk/define';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 import { difference, earlierValue } from '../dist/wire/call-notes.js';
@@ -101,6 +101,32 @@ describe('A commit hook', () => {
       if (isReported) assert.equal(await c.use(shop, 2).size('b'), 1);
       if (afterMs === 0) assert.ok(!isReported);
     }
+  });
+
+  it('gets a write that only a force has made safe with the generation in which it was applied', async () => {
+    let late = 0;
+    for (let afterMs = 0; afterMs < 6 && late === 0; afterMs += 0.25) {
+      await start();
+      const client = c.use(shop, 1, { timeout: 60_000 });
+      await client.put('a', '1');
+      const sent = c.wall;
+      const answer = client.put('b', '2');
+      await c.run(afterMs);
+      for (const node of [2, 3]) c.crash(node);
+      for (const node of [2, 3]) c.disk(node).wipe();
+      await c.run(5000);
+      const before = commits[1]!.length;
+      c.start(2, 3);
+      const { database } = c.node(1).executive;
+      assert.ok(await c.runUntil(() => c.stable && database.get('runtime.state.force') !== undefined));
+      database.set('runtime.force_state', value.string('yes'));
+      await answer;
+      await client.put('c', '3');
+      await c.run(500);
+      for (const { time, generation } of commits[1]!) assert.equal(generation, Number(time > sent + 5000));
+      late = commits[1]!.slice(before).filter(({ generation }) => generation === 0).length;
+    }
+    assert.ok(late > 0);
   });
 
   it('stops no write and no other hook if it throws', async () => {

@@ -15,14 +15,14 @@ import { WrittenFolder } from './written-archive.js';
 function commitsAfter(follows: string, ...times: number[]): LoggedCommit[] {
   return times.map((time) => {
     const position = `${countOf(follows) + 1}.${time}`;
-    const commit = { follows, position, time, text: `[1,${time},1]\nk${time}\t1` };
+    const commit = { follows, position, time, generation: 0, text: `[1,${time},1]\nk${time}\t1` };
     follows = position;
     return commit;
   });
 }
 
 const announcement = (position: string, time: number): LoggedCommit[] => [
-  { follows: position, position, time, text: '' },
+  { follows: position, position, time, generation: 0, text: '' },
 ];
 const HEAD = [['head', Buffer.from('head')]] as const;
 const literally = (...parts: (string | number)[]): RegExp =>
@@ -137,6 +137,15 @@ describe('The reader of an archive', () => {
     assert.deepEqual(await since(0), [100, 600, 700]);
   });
 
+  it('refuses the time before a force, unless another node has the writes that were given up', async () => {
+    const forced = commitsAfter('1.100', 500, 600).map((commit) => ({ ...commit, generation: 1 }));
+    await (await founded()).chunk([...commitsAfter(NO_POSITION, 100), ...forced]);
+    await assert.rejects(at(250), literally('gap from ', 100, ' to ', 500));
+    assert.deepEqual([await at(100), await at(550), await since(0)], [[100], [100, 500], [100, 500, 600]]);
+    await (await founded(2)).chunk(commitsAfter(NO_POSITION, 100, 200, 300));
+    assert.deepEqual(await at(250), [100, 200]);
+  });
+
   it('refuses only the times that occur twice after the time was set back', async () => {
     const written = await founded();
     await written.chunk(commitsAfter(NO_POSITION, 100, 500));
@@ -216,7 +225,10 @@ describe('The reader of an archive', () => {
     }
     assert.equal((await (await readerWith(['db'])).stateAt('db', 200))?.time, 200);
     await founded(1, '80-1', 'unlogged');
-    await assert.rejects((await readerWith(['unlogged'])).stateAt('unlogged', LATEST), literally('ends at ', 80));
+    await assert.rejects(
+      (await readerWith(['unlogged'])).stateAt('unlogged', LATEST),
+      literally('ends at ', 80),
+    );
     assert.equal(await (await readerWith([])).stateAt('unlogged', LATEST), undefined);
   });
 
@@ -241,7 +253,9 @@ describe('The reader of an archive', () => {
           for (const moment of [150, 200, 300, 500, 550, 600, 700, 800, 900, LATEST]) {
             const refusal = await at(moment, node).then(() => '', String);
             if (!/Give th/.test(refusal)) continue;
-            const advised = Array.from(refusal.matchAll(/ends at ([^ ,]+?)[.,] /g), ([, time]) => Date.parse(time!));
+            const advised = Array.from(refusal.matchAll(/ends at ([^ ,]+?)[.,] /g), ([, time]) =>
+              Date.parse(time!),
+            );
             if (refusal.includes('"latest"')) advised.push(LATEST);
             for (const time of advised) await assert.doesNotReject(at(time, node), refusal);
             followed += advised.length;

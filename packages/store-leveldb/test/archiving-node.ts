@@ -37,6 +37,7 @@ export class FakeRing {
   readonly running = new Set<ArchivingNode>();
   listed = [1, 2, 3];
   position = NO_POSITION;
+  generation = 0;
   messages = 0;
 
   constructor(public history = '1000-1') {}
@@ -101,7 +102,13 @@ export class ArchivingNode {
     if (engine !== null && durable) stores.open(engine, id, () => (this.quorate ? records() : undefined));
     const time = (): number | undefined => (this.quorate ? now() : undefined);
     if (engine !== null && hasTables)
-      this.listener = this.archive.follow({ name: engine, durable, position, time });
+      this.listener = this.archive.follow({
+        name: engine,
+        durable,
+        position,
+        time,
+        generation: () => ring.generation,
+      });
     ring.running.add(this);
     for (const node of ring.running) node.store.onView();
     if (ring.position !== NO_POSITION)
@@ -114,8 +121,8 @@ export class ArchivingNode {
     return names.filter((name) => name.includes('.')).map((name) => join(folder!, name));
   }
 
-  receive(commit: Omit<Commit, 'history'>): void {
-    this.listener?.({ ...commit, history: this.ring.history });
+  receive(commit: Omit<Commit, 'history' | 'generation'>): void {
+    this.listener?.({ ...commit, history: this.ring.history, generation: this.ring.generation });
   }
 
   problem(kind: 'lag' | 'history'): string | undefined {

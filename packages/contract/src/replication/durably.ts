@@ -42,6 +42,8 @@ export interface StateSynchroniser extends Synchroniser {
   readonly disks?: DiskHealth;
   /** Identifies all states that descend from the same empty state. Only `replicateEntries` provides it. */
   readonly history?: string | undefined;
+  /** Changes with each force within a history. Only `replicateEntries` provides it. */
+  readonly generation?: number | undefined;
   /**
    * Marks the message that is being delivered as housekeeping. Call it in a delivery handler if no program relies on
    * the change that the message makes, as with the end of a session. If the two sides of a partition differ only by
@@ -52,7 +54,8 @@ export interface StateSynchroniser extends Synchroniser {
 
 /** Wraps a synchroniser so that `durable` persists its state. */
 export function durably<T>(
-  inner: Required<Omit<StateSynchroniser, 'disks' | 'history'>> & Pick<StateSynchroniser, 'history'>,
+  inner: Required<Omit<StateSynchroniser, 'disks' | 'history' | 'generation'>> &
+    Pick<StateSynchroniser, 'history' | 'generation'>,
   durable: DurableState<T>,
 ): StateSynchroniser {
   let ring = { representative: 0, sequence: 0 };
@@ -71,6 +74,9 @@ export function durably<T>(
     },
     get history() {
       return inner.history;
+    },
+    get generation() {
+      return inner.generation;
     },
     deliveries: [...followed, ...durable.reports.deliveries],
     connect: (cluster) => {

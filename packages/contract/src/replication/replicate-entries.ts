@@ -19,7 +19,7 @@ import {
 } from './entry-messages.js';
 import { EntryReceiver, stepsOf } from './entry-receiver.js';
 import { EntrySender } from './entry-sender.js';
-import { historyName } from './epoch.js';
+import { historyName, type EpochId } from './epoch.js';
 import { EpochTracker } from './epoch-tracker.js';
 import { sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
@@ -195,9 +195,17 @@ class EntryTransfer<T> implements Synchroniser {
   }
 
   get history(): string {
+    return historyName(this.epochId);
+  }
+
+  get generation(): number {
+    return this.epochId?.generation ?? 0;
+  }
+
+  private get epochId(): EpochId | undefined {
     const { decision, node } = this.epochs;
     // A node that receives a state handles the queued messages before it adopts that state's version.
-    return historyName((this.held === undefined ? node.version : decision?.version)?.id);
+    return (this.held === undefined ? node.version : decision?.version)?.id;
   }
 
   /** @throws TypeError for a state without keys */

@@ -1,6 +1,6 @@
 /*
  * A log consists of chunks. A chunk is the line `FOLLOWS POSITION FIRST_TIME LAST_TIME BYTES CRC`, and its commits,
- * which are compressed with Brotli. Each commit is the line `POSITION TIME CHARS`, and its text.
+ * which are compressed with Brotli. Each commit is the line `POSITION TIME GENERATION CHARS`, and its text.
  */
 import { open } from 'node:fs/promises';
 import { promisify } from 'node:util';
@@ -31,8 +31,8 @@ export async function encodeChunk(commits: readonly LoggedCommit[]): Promise<Buf
   // Joining the texts first would copy them once more.
   const plain = Buffer.allocUnsafe(room);
   let size = 0;
-  for (const { position, time, text } of commits) {
-    size += plain.write(`${position} ${time} ${text.length}\n`, size, 'latin1');
+  for (const { position, time, generation, text } of commits) {
+    size += plain.write(`${position} ${time} ${generation} ${text.length}\n`, size, 'latin1');
     size += plain.write(text, size);
   }
   const options = { params: FASTEST, chunkSize: Math.max(1024, size >> 1) };
@@ -93,10 +93,11 @@ export async function commitsOf(chunk: Chunk): Promise<LoggedCommit[] | undefine
   const commits: LoggedCommit[] = [];
   for (let at = 0, { follows } = chunk; at < all.length;) {
     const start = all.indexOf('\n', at) + 1;
-    const [position, time, chars] = all.slice(at, start - 1).split(' ') as [string, string, string];
+    const [position = '', time, generation, chars] = all.slice(at, start - 1).split(' ');
     if (start === 0 || !(Number(chars) >= 0)) return undefined;
     at = start + Number(chars);
-    commits.push({ follows, position, time: Number(time), text: all.slice(start, at) });
+    const text = all.slice(start, at);
+    commits.push({ follows, position, time: Number(time), generation: Number(generation), text });
     follows = position;
   }
   return commits;

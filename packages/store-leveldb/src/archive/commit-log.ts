@@ -19,7 +19,7 @@ interface Unwritten {
   readonly commits: LoggedCommit[];
   /** When the first of them arrived, by the monotonic clock. */
   readonly since: number;
-  readonly generation: number;
+  readonly logTime: number;
   chars: number;
   isClosed: boolean;
 }
@@ -43,7 +43,7 @@ export class CommitLog {
   private readonly unwritten: Unwritten[] = [];
   private hasDropped = false;
   /** The time in the name of the log that gets the next commit. */
-  private generation = Date.now();
+  private logTime = Date.now();
   /** The files to which this process appends, by their kind. */
   private readonly tails = new Map<'own' | 'copied', { time: number; file: string; size: number }>();
 
@@ -74,7 +74,7 @@ export class CommitLog {
   }
 
   add(commit: LoggedCommit): void {
-    const { disk, last, generation } = this;
+    const { disk, last, logTime } = this;
     this.last = commit;
     let chunk = this.unwritten.at(-1);
     if (disk.unwrittenChars > MAX_UNWRITTEN_CHARS) {
@@ -83,12 +83,10 @@ export class CommitLog {
       return;
     }
     const continues = commit.follows === last?.position && commit.time >= last.time;
-    if (!continues || chunk?.isClosed !== false || chunk.generation !== generation) {
+    if (!continues || chunk?.isClosed !== false || chunk.logTime !== logTime) {
       // Times never fall within a chunk, so a commit that shifts the time backwards stays alone.
       const isClosed = timeOf(commit.position) < timeOf(commit.follows);
-      this.unwritten.push(
-        (chunk = { commits: [], since: performance.now(), generation, chars: 0, isClosed }),
-      );
+      this.unwritten.push((chunk = { commits: [], since: performance.now(), logTime, chars: 0, isClosed }));
     }
     const chars = commit.text.length + COMMIT_OVERHEAD_CHARS;
     chunk.commits.push(commit);
@@ -98,14 +96,14 @@ export class CommitLog {
   }
 
   /** Notes that the engine was still at its last position at this time. */
-  announce(time = this.last!.time): void {
+  announce({ time, generation }: Pick<LoggedCommit, 'time' | 'generation'> = this.last!): void {
     const { position } = this.last!;
-    this.add({ follows: position, position, time, text: '' });
+    this.add({ follows: position, position, time, generation, text: '' });
   }
 
   /** Begins the log that belongs to the backup of this time, so that all earlier logs can expire before that backup. */
   rotate(time: number): void {
-    this.generation = time;
+    this.logTime = time;
     this.announce();
   }
 
@@ -131,7 +129,7 @@ export class CommitLog {
       chunk.isClosed = true;
       const { follows } = chunk.commits[0]!;
       hasGap ||= follows !== this.writtenPosition;
-      await this.append('own', chunk.generation, await encodeChunk(chunk.commits));
+      await this.append('own', chunk.logTime, await encodeChunk(chunk.commits));
       this.writtenPosition = chunk.commits.at(-1)!.position;
       this.unwritten.shift();
       this.disk.unwrittenChars -= chunk.chars;

@@ -42,8 +42,8 @@ export async function positionAt(files: HistoryFiles, moment: number): Promise<F
   const near = await chunksAround(files, moment, isOutdated);
   const commits: Omit<LoggedCommit, 'text'>[] = [];
   for (const chunk of near)
-    for (const { follows, position, time } of await files.commits(chunk))
-      commits.push({ follows, position, time });
+    for (const { follows, position, time, generation } of await files.commits(chunk))
+      commits.push({ follows, position, time, generation });
   commits.sort((a, b) => a.time - b.time || countOf(a.position) - countOf(b.position));
   const last = commits.findLast(({ time }) => time <= moment);
   const later = commits.filter(({ time }) => time > moment);
@@ -51,8 +51,10 @@ export async function positionAt(files: HistoryFiles, moment: number): Promise<F
     const isFounding = later.some(({ follows }) => follows === NO_POSITION);
     return later.length === 0 ? { kind: 'unlogged' } : { kind: 'later', time: later[0]!.time, isFounding };
   }
-  const { position, time } = last;
-  if (later.some(({ follows }) => follows === position)) return { kind: 'held', position };
+  const { position, time, generation } = last;
+  // A force continues from the state of one node, although the others may have held later states in between.
+  if (later.some((each) => each.follows === position && each.generation === generation))
+    return { kind: 'held', position };
   const damaged = files.lost.find(
     (chunk) => chunk.lastTime >= time && countOf(chunk.position) > countOf(position),
   );

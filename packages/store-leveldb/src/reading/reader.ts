@@ -193,7 +193,9 @@ export class ArchiveReader {
   /** Whether the node has ceased to archive the engine. If it has only lost the data, the engine must not be omitted. */
   private isRetired(engine: string): boolean {
     const { node } = this;
-    return node !== undefined && !Object.hasOwn(node.engines, engine) && node.empty?.includes(engine) !== true;
+    return (
+      node !== undefined && !Object.hasOwn(node.engines, engine) && node.empty?.includes(engine) !== true
+    );
   }
 
   /** Whether the last state of a history is known to have lasted until the moment. */
@@ -231,7 +233,8 @@ export class ArchiveReader {
     // A single node without a quorum provider always calls its present history `1-0`.
     const foundingOf = ({ history }: HistoryFiles): number =>
       history === '1-0' ? Infinity : parseInt(history, 10);
-    if (all.some((other) => foundingOf(other) < foundingOf(own))) throw await this.severalHistories(all, true);
+    if (all.some((other) => foundingOf(other) < foundingOf(own)))
+      throw await this.severalHistories(all, true);
   }
 
   /** An engine without a log has only the states of its backups. */
