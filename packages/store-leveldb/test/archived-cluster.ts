@@ -38,14 +38,15 @@ export interface Layout {
 export class ArchivedCluster {
   readonly c: SimulatedCluster;
   private readonly archives = new Map<number, Archive>();
-  private readonly real = { setTimeout, clearTimeout, now: Date.now };
+  private readonly realTimers = { setTimeout, clearTimeout };
+  private readonly realNow = Object.getOwnPropertyDescriptor(Date, 'now')!;
   private clockErrorMs = 0;
 
   constructor(private readonly layout: Layout) {
     const { seed, engineOf, hasArchive } = layout;
     const plugins = (node: number) => [...(hasArchive(node) ? [this.pluginOf(node)] : []), engineOf(node)];
     const c = (this.c = cluster({ nodes: 3, seed, plugins }));
-    Date.now = () => Math.floor(c.wall + this.clockErrorMs);
+    Object.defineProperty(Date, 'now', { ...this.realNow, value: () => this.now });
     performance.now = () => c.now;
     Object.assign(globalThis, {
       setTimeout(run: () => void, ms: number) {
@@ -59,10 +60,14 @@ export class ArchivedCluster {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.end('crash', ...this.c.nodes.map(({ id }) => id));
-    const { now, ...timers } = this.real;
-    Object.assign(globalThis, timers);
-    Date.now = now;
+    Object.assign(globalThis, this.realTimers);
+    Object.defineProperty(Date, 'now', this.realNow);
     Reflect.deleteProperty(performance, 'now');
+  }
+
+  /** What the wall clocks of the nodes show. */
+  get now(): number {
+    return Math.floor(this.c.wall + this.clockErrorMs);
   }
 
   folderOf(node: number): string {

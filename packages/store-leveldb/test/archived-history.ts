@@ -125,7 +125,7 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
   const recover = async (from: number, node?: number): Promise<void> => {
     await work();
     await site.run(BACKUP_MS);
-    doubts.push({ from, to: Date.now(), ...(node && { node }) });
+    doubts.push({ from, to: site.now, ...(node && { node }) });
   };
   const cutOff = (node: number): void => c.partition([node], othersOf(node));
 
@@ -153,10 +153,10 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
       await restart(victim);
       if (!losesArchive) return;
       await recover(0, victim);
-      beginnings.set(victim, Date.now());
+      beginnings.set(victim, site.now);
     },
     async killAll() {
-      const from = Date.now() - FLUSH_MS;
+      const from = site.now - FLUSH_MS;
       await work();
       await site.end('kill', ...c.ids);
       await restart();
@@ -170,7 +170,7 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
       await site.end('crash', ...c.ids);
       for (const node of c.ids) c.disk(node).restore(new Map([['db', records]]));
       const from = states.at(-1)![0];
-      states.push([Date.now(), modelAt(moment)]);
+      states.push([site.now, modelAt(moment)]);
       await restart();
       await recover(from);
     },
@@ -185,7 +185,7 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
       await site.run(FLUSH_MS);
       await site.end('crash', ...others);
       for (const node of others) c.disk(node).wipe();
-      states.push([Date.now(), kept]);
+      states.push([site.now, kept]);
       c.heal();
       c.start(...others);
       await site.runUntil(() => c.stable && site.key(survivor, 'state.force') !== undefined);
@@ -198,17 +198,17 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
       c.node(survivor).executive.database.set('runtime.force_state', value.string('yes'));
       await site.ready();
       await site.run(BACKUP_MS);
-      doubts.push({ from, to: Date.now() });
+      doubts.push({ from, to: site.now });
       // An idle engine needs no write to end the gap.
       await site.run(FLUSH_MS);
-      states.push([Date.now(), kept]);
+      states.push([site.now, kept]);
       await site.run(FLUSH_MS);
     },
     async shift() {
       site.stepClocks(HOUR);
       await site.run(3000);
       await work();
-      const to = Date.now() + 4000;
+      const to = site.now + 4000;
       site.stepClocks(-HOUR);
       await site.run(3000);
       const operator = c.node(1).connect(codes.get(1)!.service);
@@ -217,14 +217,14 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
       operator.request(RESET_CLOCK, f64, -HOUR);
       await site.runUntil(() => outcome !== undefined);
       assert.equal(outcome, CsError.OK);
-      repeated = { from: Date.now(), to: states.at(-1)![0] };
-      doubts.push({ from: Date.now() - 1000, to });
+      repeated = { from: site.now, to: states.at(-1)![0] };
+      doubts.push({ from: site.now - 1000, to });
       await work();
       site.stepClocks(2 * HOUR);
       await site.run(3000);
     },
     async migrate() {
-      shapes.set(Date.now(), false);
+      shapes.set(site.now, false);
       for (const node of c.ids) {
         await work(random.pick(othersOf(node)), () => site.end('leave', node));
         install(node, true);
@@ -234,7 +234,7 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
       while ((await site.runFor(client.migrate())) !== 'done') await work();
       await site.runFor(client.close());
       await site.run(100);
-      shapes.set(Date.now(), true);
+      shapes.set(site.now, true);
     },
     async clear(victim, other) {
       await call(other, [['fill', 'many', 1]]);
@@ -245,12 +245,12 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
 
   await restart();
   await recover(0);
-  for (const node of archiving) beginnings.set(node, Date.now());
+  for (const node of archiving) beginnings.set(node, site.now);
   for (const left = Object.keys(faults); left.length > 0;) {
     const [name] = left.splice(random.below(left.length), 1) as [string];
     const victim = random.pick(c.ids);
     await work();
-    restorable.push(Date.now());
+    restorable.push(site.now);
     await site.run(10);
     c.note(name);
     await faults[name]!(victim, random.pick(othersOf(victim)));
@@ -267,7 +267,7 @@ export async function checkHistory({ released, ...layout }: HistoryOptions): Pro
   const momentsOf = (node: number): number[] => [
     ...[...around].filter((moment, at) => isTouched(moment) || readers[at % readers.length] === node),
     ...shapes.keys(),
-    Date.now(),
+    site.now,
     LATEST,
   ];
   let [shown, refused] = [0, 0];
