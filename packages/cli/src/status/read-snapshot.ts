@@ -145,13 +145,16 @@ function versions(keys: Keys, members: readonly number[]): Record<string, string
 function archive(keys: Keys): Pick<Snapshot, 'archive'> {
   const folder = text(keys, 'runtime.archive.folder');
   if (folder === undefined) return {};
-  const since = positions(keys, 'runtime.archive.since.').flatMap((engine) => {
-    const at = time(keys, `runtime.archive.since.${engine}`);
-    return at === undefined ? [] : [[engine, at] as const];
-  });
+  const times = (name: string): Record<string, string> =>
+    Object.fromEntries(
+      positions(keys, `runtime.archive.${name}.`).flatMap((engine) => {
+        const at = time(keys, `runtime.archive.${name}.${engine}`);
+        return at === undefined ? [] : [[engine, at] as const];
+      }),
+    );
   const bytes = number(keys.get('runtime.archive.bytes')) ?? 0;
   const limited = number(keys.get('runtime.archive.limited')) === 1;
-  return { archive: { folder, bytes, limited, since: Object.fromEntries(since) } };
+  return { archive: { folder, bytes, limited, since: times('since'), gapEnds: times('gap_end') } };
 }
 
 function changes(keys: Keys): RingChange[] {

@@ -29,13 +29,15 @@ export function problems(now: Snapshot, width = Infinity): string[] {
   return found.length === 0 ? [paint.good('All is well.'), ...lines] : lines;
 }
 
-/** One line must do for all engines, so it names the time from which all of them are complete. */
+/** One line must do for all engines, so it names the time to which all of them reach back. */
 function archive({ archive: state }: Snapshot): string[] {
   if (state === undefined) return [];
   const since = Object.values(state.since).sort().at(-1);
   const reach = since === undefined ? 'has no backup yet' : `reaches back to ${since.slice(0, 19)}Z`;
   const size = `${(state.bytes / 2 ** 20).toFixed(1)} MiB${state.limited ? ', limited by its space' : ''}`;
-  return ['', `${paint.title('Archive')} ${reach} (${size})`];
+  const gapEnd = Object.values(state.gapEnds).sort().at(-1);
+  const gap = gapEnd === undefined ? [] : [`  Its last gap ends at ${gapEnd.slice(0, 19)}Z.`];
+  return ['', `${paint.title('Archive')} ${reach} (${size})`, ...gap];
 }
 
 export function title(

@@ -146,8 +146,10 @@ export interface ArchiveStatus {
   readonly bytes: number;
   /** Whether files have been deleted early, for lack of space. */
   readonly limited: boolean;
-  /** By the name of the engine, the time from which its archive is complete. */
+  /** By the name of the engine, the time to which its archive reaches back. */
   readonly since: Readonly<Record<string, string>>;
+  /** The same for the end of the last gap. An engine without a gap is absent. */
+  readonly gapEnds: Readonly<Record<string, string>>;
 }
 
 export interface Snapshot {
