@@ -1,8 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findPackage, packageFiles } from '@coterie/core';
+import { attempt } from '@coterie/sdk/internal';
 import { installCommand } from 'create-coterie';
 import { dependenciesOf, packageJsonIn } from './plugin-daemon.js';
 import type { Spares } from './spares.js';
@@ -43,8 +44,10 @@ function stepsOf(cwd: string, spares: Spares): Step[] {
     stepOf(cwd, [process.execPath, join(typescript!, 'bin/tsc'), ...args]);
   if (script === undefined) return typescript && existsSync(join(cwd, 'tsconfig.json')) ? [compile([])] : [];
   const [, args, manifest] = PLAIN_SCRIPT.exec(script) ?? [];
-  // npm runs these two scripts around the build, and its settings can change how a script runs.
-  const needsNpm = prebuild !== undefined || postbuild !== undefined || existsSync(join(cwd, '.npmrc'));
+  const settings = attempt(() => readFileSync(join(cwd, '.npmrc'), 'utf8')) ?? '';
+  // npm runs these two scripts around the build, and two of its settings change how a script runs.
+  const needsNpm =
+    prebuild !== undefined || postbuild !== undefined || /node.options|script.shell/.test(settings);
   if (needsNpm || args === undefined || typescript === undefined || (manifest && cli === undefined))
     return [stepOf(cwd, ['npm', 'run', '--silent', 'build'])];
   const generate: Step = () =>

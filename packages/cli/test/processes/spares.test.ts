@@ -110,12 +110,14 @@ require('fs').writeFileSync('ran', [process.env.npm_lifecycle_event === 'build',
     write('node_modules/typescript/bin/tsc', compiler);
     mkdirSync(join(folder, 'node_modules/.bin'));
     writeFileSync(join(folder, 'node_modules/.bin/tsc'), compiler, { mode: 0o755 });
-    for (const [scripts, expected] of [
+    for (const [scripts, expected, settings = 'install-links=true'] of [
       [{ build: 'tsc -b . test' }, 'false -b . test'],
       [{ build: 'tsc -b "a b"' }, 'true -b a b'],
       [{ build: 'tsc -b', prebuild: 'true' }, 'true -b'],
+      [{ build: 'tsc -b' }, 'true -b', 'node-options=--no-warnings'],
     ] as const) {
       write('package.json', { scripts });
+      write('.npmrc', settings);
       assert.ok(await build(folder, assert.fail, spares, new AbortController().signal));
       assert.equal(readFileSync(join(folder, 'ran'), 'utf8'), expected);
     }
