@@ -147,6 +147,23 @@ const CASES: readonly Case[] = [
     },
   },
   {
+    title: 'removes an engine only after it has been retired',
+    ...TWO_NODE,
+    async run(cluster) {
+      await cluster.shows(1, /^\{(?![^]*"error")/, 'call', 'stock', 'put', '1', '--json');
+      const remove = () => cluster.rollout('--remove', 'stock');
+      await remove().ends(1, /node1 has failed: the engine stock is missing/, allRun(cluster, '1.0.0'));
+      for (const id of cluster.ids)
+        cluster
+          .machine(id)
+          .edit('/etc/coterie/corosync.conf', (text) =>
+            text.replace('two_node', 'retired_engines: stock\n$&'),
+          );
+      await cluster.shows(1, /^\{(?![^]*"error")/, 'reload', '--json');
+      await remove().ends(0, /node1 +1 +- +ready\nnode2 +2 +- +ready/);
+    },
+  },
+  {
     title: 'restarts all nodes, while a singleton never runs twice',
     ...TWO_NODE,
     sections: `sam {\nprocess {\nname: only\nsingleton: yes\ncommand: exec sh ${singleton}/run\n}\n}`,
