@@ -79,6 +79,20 @@ describe('defineEngine', () => {
     assert.throws(() => client.on('other', () => undefined), /typed has no event other/);
   });
 
+  it('lets the options name a command although no query takes its context', () => {
+    const { commands } = defineEngine({
+      name: 'typed',
+      tables: { counts: table<number>() },
+      schemas: { reset: [], version: [] },
+      returns: { reset: { type: 'boolean' } },
+      cron: { reset: '0 3 * * *' },
+      maxAttempts: { reset: 3 },
+      commands: { reset: ({ counts }) => counts.delete('') },
+      queries: { version: () => 1 },
+    });
+    assert.ok(commands.includes('reset'));
+  });
+
   const tableMistakes: Record<string, object> = {
     'it needs either "tables" or "state"': { state: () => ({}) },
     'tables.rows must come from table': { tables: { rows: new Map() } },

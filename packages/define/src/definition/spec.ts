@@ -356,12 +356,12 @@ export interface TablesSpec<
    * Cron schedules for commands and actions that take no arguments, for example `{ report: '0 3 * * *' }`. Times are in
    * UTC unless the schedule specifies a time zone, as in `CRON_TZ=Europe/Oslo 0 3 * * *`.
    */
-  readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
+  readonly cron?: NoInfer<{ readonly [K in N | M | Commands]?: string }>;
   /**
    * Maps the name of a timer, cron job or action to its maximum number of failed attempts. Work that reaches the limit
    * is no longer retried, and waits for an operator. Default: no limit.
    */
-  readonly maxAttempts?: NoInfer<{ readonly [K in N | M | keyof C]?: number }>;
+  readonly maxAttempts?: NoInfer<{ readonly [K in N | M | Commands]?: number }>;
   /**
    * Maps the name of a long-running query to its time limit, from 10 to 600,000 ms. This limit replaces
    * `handlerTimeout`. The listed queries share a separate thread, so they delay neither commands nor short queries.
@@ -389,7 +389,7 @@ export interface TablesSpec<
    * Maps the name of a command or query to a schema for its result. The schema appears in the OpenAPI document, and a
    * call fails if its result does not match the schema. End users receive only the fields that the schema declares.
    */
-  readonly returns?: NoInfer<{ readonly [K in keyof C | keyof Q]?: ArgumentSchema }>;
+  readonly returns?: NoInfer<{ readonly [K in Commands | Queries]?: ArgumentSchema }>;
   /**
    * A handler that runs as a command when the client identified by `caller` has closed or lost its connection, or when
    * that client's node has left the ring.
@@ -405,7 +405,7 @@ export interface TablesSpec<
    * accepts any arguments. A call is refused if a schema would drop a field from its argument. An end user can pass no
    * arguments to a call that has no entry.
    */
-  readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] | true }>;
+  readonly schemas?: NoInfer<{ readonly [K in Commands | Queries]?: readonly ArgumentSchema[] | true }>;
   /**
    * The maximum total size of all rows, indexes and timers in serialised form, in bytes. A command that would exceed
    * this limit fails with `COTERIE_E_CALL_FULL`. Idempotency keys have a separate limit. Default: 256 MiB.
