@@ -99,7 +99,7 @@ export class Member {
 
   /** @throws what the command throws */
   command<T>(work: (rows: EngineTable<Row, number>) => T, table = 'rows'): T {
-    const tables = this.runtime.context as Record<string, EngineTable<Row, number>>;
+    const tables = this.runtime.newContext() as Record<string, EngineTable<Row, number>>;
     return this.transact(() => work(tables[table]!));
   }
 

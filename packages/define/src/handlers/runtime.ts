@@ -17,10 +17,12 @@ import { injectedForHandlers } from './side-effects.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
 
+const NO_TRAPS: ProxyHandler<object> = {};
+
 /** This node's code of an engine with tables, and the context that its handlers get. */
 export class Runtime {
   readonly schemas: readonly TableSchema[];
-  readonly context: object;
+  private readonly context: object;
   readonly settings: () => SettingValues;
   /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
   private readonly stray = (error: unknown): void =>
@@ -135,6 +137,14 @@ export class Runtime {
     }
   }
 
+  /**
+   * Returns the context for one run of a handler. Each run needs another object, because programs use the context as the
+   * key of a cache, for example of the user's permissions. Unlike a copy, a proxy costs the same for any number of tables.
+   */
+  newContext(): object {
+    return new Proxy(this.context, NO_TRAPS);
+  }
+
   /** @throws what the handler throws */
   answer(invocation: Invocation): string {
     return succeeded(this.result(invocation));
@@ -144,7 +154,7 @@ export class Runtime {
   result(invocation: Invocation): unknown {
     this.transaction!.user = invocation.user;
     this.transaction!.args = invocation.args;
-    const value = invoke(invocation, this.context);
+    const value = invoke(invocation, this.newContext());
     // An arrow function that ends with `set` returns the table.
     const result = value instanceof TableView ? undefined : value;
     const { checkResult } = invocation.handler;
