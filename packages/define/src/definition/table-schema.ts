@@ -133,8 +133,11 @@ const schemasByName = new WeakMap<readonly TableSchema[], ReadonlyMap<string, Ta
 
 export function storedIn(schemas: readonly TableSchema[], storedAs: string): TableSchema | undefined {
   let byName = schemasByName.get(schemas);
-  if (byName === undefined)
-    schemasByName.set(schemas, (byName = new Map(schemas.map((schema) => [schema.storedAs, schema]))));
+  if (byName === undefined) {
+    // Of two tables with one stored name, which a definition refuses, the first one is found.
+    byName = new Map(schemas.toReversed().map((schema) => [schema.storedAs, schema]));
+    schemasByName.set(schemas, byName);
+  }
   return byName.get(storedAs);
 }
 
