@@ -32,7 +32,7 @@ export default class Dev extends Command {
   static override flags = {
     watch: Flags.boolean({
       summary:
-        'Install missing dependencies, then rebuild, restart and show any errors whenever you save a file',
+        'Install missing dependencies, then rebuild, restart and show any errors whenever you save a source file, a JSON file or corosync.conf in the project',
       exclusive: ['exit-after-demo'],
     }),
     nodes: Flags.integer({ summary: 'Number of nodes', default: 3, min: 1, max: 16 }),

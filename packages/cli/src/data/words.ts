@@ -27,7 +27,13 @@ export async function soughtValue(word: string): Promise<unknown> {
 
 /** The message for a key that a table lacks. */
 export function noSuchRow(table: string, word: string, key: unknown): string {
-  const hint =
-    typeof key === 'number' || typeof key === 'boolean' ? ` (for the string, write '"${word}"')` : '';
-  return `${table} has no row ${word}${hint}`;
+  return `${table} has no row ${word}${keyHint(word, key)}`;
+}
+
+/** Says how to write a key of another type that looks the same. Returns an empty text if there is no such key. */
+export function keyHint(word: string, key: unknown): string {
+  if (typeof key === 'number' || typeof key === 'boolean') return ` (for the string, write '"${word}"')`;
+  return key === word && /^\d{4}-\d\d-\d\d(T[\d:.]+(Z|[+-][\d:]+))?$/.test(word)
+    ? ` (for the Date, write '{"$":"Date","v":"${word}"}')`
+    : '';
 }

@@ -10,7 +10,7 @@ import { packageJsonIn } from './plugin-daemon.js';
 
 /** Milliseconds in which an editor writes all files of one save. */
 const SETTLE = 50;
-const SOURCE = /\.([cm]?[jt]s|json)$/;
+const SOURCE = /\.([cm]?[jt]s|json)$|^corosync\.conf$/;
 
 /** The source files of a project that are saved. */
 export class Saves {
@@ -39,8 +39,8 @@ export class Saves {
     const saves = new Saves(watcher);
     watcher.on('error', (error) => onError(error as Error));
     watcher.on('all', (_, path) => {
-      if (SOURCE.test(path) && !isBesideItsSource(path))
-        saves.saved.value = [...saves.saved.value, relative(folder, path)];
+      const file = relative(folder, path);
+      if (SOURCE.test(file) && !isBesideItsSource(path)) saves.saved.value = [...saves.saved.value, file];
     });
     await once(watcher, 'ready');
     return saves;
