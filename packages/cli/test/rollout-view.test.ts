@@ -34,6 +34,11 @@ describe('The status of a node in a rollout', () => {
     assert.deepEqual([blocked, waiting], [undefined, undefined]);
   });
 
+  it('has the problems of this node by their plugin and kind', () => {
+    const ofPeer = { 'runtime.peers.2.problem.tax.full': 'It is full.' };
+    assert.deepEqual(seen({ ...UNFIT, ...ofPeer }).problems, { 'stock.unfit': 'Rows do not fit.' });
+  });
+
   it('is blocked by a missing engine only if the node needs it', () => {
     const missing = (serves: string): Keys => ({
       'runtime.state.problem.tax.missing': 'is missing',

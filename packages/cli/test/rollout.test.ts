@@ -120,6 +120,29 @@ describe('"coterie rollout"', () => {
       assert.match((await cluster.rollout('new')).text, /^n1 is down/);
     });
 
+    it('warns of a problem that no node had before, and of no other', async () => {
+      three.shows = () => ({ problems: { 'stock.full': 'It is full.' } });
+      one.shows = (version) => ({
+        problems:
+          version === 'old'
+            ? {}
+            : { 'stock.full': 'It is fuller.', 'stock.duplicates': 'Two rows are equal.' },
+      });
+      const { text, warnings } = await cluster.rollout('new');
+      assert.deepEqual(
+        [text, warnings],
+        ['', ['"coterie status" reports a new problem: Two rows are equal.']],
+      );
+    });
+
+    it('does not speak of written rows if the first installation fails', async () => {
+      one.onInstall = () => assert.fail('it is refused');
+      assert.equal(
+        (await cluster.rollout('new')).text,
+        'n1 has failed: it is refused.\nNo node has restarted.',
+      );
+    });
+
     it('warns if the lock files differ', async () => {
       two.lock = 'other';
       assert.match((await cluster.rollout('new')).warnings.join(), /lock files of the nodes differ/);

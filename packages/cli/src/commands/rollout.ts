@@ -78,12 +78,18 @@ export default class Rollout extends Command {
     const change = { ...options, tarballs: tarballsOf(argv as string[], options) };
     const say = (line: string): void =>
       void (this.jsonEnabled() ? process.stderr : process.stdout).write(`${printableLines(line)}\n`);
+    process.once('SIGINT', () => {
+      say(
+        'Interrupted. A node finishes or undoes its step alone, so the nodes may run different plugins. Repeat the command to resume.',
+      );
+      process.exit(130);
+    });
     const walk = new Walk(change, { connect: (host) => new Session(host, ssh(host, project)), say, sleep });
     const { nodes, problems, warnings } = await walk.run(hosts).catch((error: Error) => {
       throw Object.assign(error, { message: printableLines(error.message) });
     });
     this.log(['', ...columns([['HOST', 'NODE', 'PLUGINS', 'STATE'], ...nodes.map(rowOf)], '')].join('\n'));
-    for (const warning of warnings) this.log(paint.warn(`warning: ${warning}`));
+    for (const warning of warnings) this.log(paint.warn(`warning: ${printable(warning)}`));
     if (problems.length === 0) return { nodes, warnings };
     const error = { code: 'COTERIE_E_ROLLOUT', message: problems.join('\n') };
     if (!this.jsonEnabled())

@@ -61,6 +61,8 @@ export interface View {
   /** Why waiting will not make it ready. */
   readonly blocked: string | undefined;
   readonly bugs: readonly string[];
+  /** What the plugins of this node report, by the plugin and the kind of problem. */
+  readonly problems: Readonly<Record<string, string>>;
   /** The version of each plugin that does not come with Coterie. */
   readonly plugins: Readonly<Record<string, string>>;
 }
@@ -86,6 +88,8 @@ export interface Outcome {
   readonly failure?: string | undefined;
   /** Why the node could not go on, or could not go back. */
   readonly obstacle?: string | undefined;
+  /** Set if the daemon has kept running its earlier code. */
+  readonly isUntried?: true;
   /** The engines that the node did not have before. */
   readonly added: readonly string[];
   /** Stands for the versions in the lock file. */

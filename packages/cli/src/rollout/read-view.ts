@@ -27,10 +27,9 @@ export function readDaemon(runDir: string): Promise<Reading | undefined> {
 
 export function viewOf(status: Snapshot, node: number, votes: View['votes']): View {
   const { nodes, daemonsWithoutVote = [], problems = [], bugs = [] } = status;
+  const own = (status.pluginProblems ?? []).filter((problem) => problem.node === undefined);
   const reported = (kind: string): string[] =>
-    (status.pluginProblems ?? [])
-      .filter((problem) => problem.node === undefined && problem.kind === kind)
-      .map(({ what }) => what);
+    own.filter((problem) => problem.kind === kind).map(({ what }) => what);
   const missing = problems.find(({ kind, serves }) => kind === 'missing' && !serves);
   return {
     node,
@@ -50,6 +49,7 @@ export function viewOf(status: Snapshot, node: number, votes: View['votes']): Vi
         ? reported('unfit').join(' ')
         : missing && `the engine ${missing.engine} ${missing.text}`,
     bugs: [...reported('threw'), ...bugs.map((bug) => `the engine ${bug.engine}: ${bug.text}`)],
+    problems: Object.fromEntries(own.map(({ source, kind, what }) => [`${source}.${kind}`, what])),
     plugins: Object.fromEntries(
       status.plugins
         .filter(({ packageName }) => !packageName.startsWith('@coterie/'))

@@ -97,7 +97,7 @@ export class Step implements Requests {
     if ((failure ?? objection) !== undefined && runsEarlierCode) {
       if (isOnTrial) machine.restore();
       machine.mark(undefined);
-      return { failure, obstacle: objection, added: [] };
+      return { failure, obstacle: objection, isUntried: true, added: [] };
     }
     if (objection !== undefined) return { obstacle: objection, added: [] };
     const added = (await machine.engines()).filter((name) => !trial.engines.includes(name));

@@ -123,6 +123,7 @@ export class Walk {
   private async back(failed: Node, outcome: Outcome, elsewhere: readonly string[]): Promise<string[]> {
     const problems = [`${failed.host} has failed: ${outcome.failure}`];
     if (!changesPlugins(this.change) && !failed.look.isOnTrial) return problems;
+    if (outcome.isUntried && this.passed.size === 0) return [...problems, 'No node has restarted'];
     const restored: string[] = [];
     const record = ({ host }: Node, obstacle: string | undefined): boolean => {
       if (obstacle === undefined) restored.push(host);
@@ -197,13 +198,21 @@ export class Walk {
           problems.push(`Skipped node ${id}, which is not in the ring. Repeat the command with its host`);
     }
     const locks = new Set([...this.passed.values()].flatMap(({ lock }) => lock ?? []));
-    const warning =
-      'The lock files of the nodes differ, so a dependency may have different versions on them.';
-    return {
-      nodes,
-      problems: problems.map(asSentence),
-      warnings: failures.length === 0 && locks.size > 1 ? [warning] : [],
-    };
+    const warnings = this.newProblemsIn(looks);
+    if (failures.length === 0 && locks.size > 1)
+      warnings.push(
+        'The lock files of the nodes differ, so a dependency may have different versions on them.',
+      );
+    return { nodes, problems: problems.map(asSentence), warnings };
+  }
+
+  /** These fail no node, because some are intended, such as the older duplicates of a new unique index. */
+  private newProblemsIn(looks: readonly (Look | undefined)[]): string[] {
+    const known = new Set(this.nodes.flatMap(({ look }) => Object.keys(look.view?.problems ?? {})));
+    const present = new Map(looks.flatMap((look) => Object.entries(look?.view?.problems ?? {})));
+    return [...present].flatMap(([kind, what]) =>
+      known.has(kind) ? [] : `"coterie status" reports a new problem: ${what}`,
+    );
   }
 }
 
