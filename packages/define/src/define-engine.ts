@@ -97,6 +97,7 @@ export function defineEngine(given: object): EngineDefinition {
   const earlier = versionsOf(spec.upgrade?.from) ?? [];
   const modules = callingModules(defineEngine);
   const latest = versionOf(spec, earlier.at(-1), modules);
+  checkExpiryCommands(latest);
   noteDefinition(latest);
   const versions = [...earlier, latest];
   if (latest.tables === undefined) checkFirstState(spec);
@@ -130,6 +131,14 @@ export function defineEngine(given: object): EngineDefinition {
     manifest: { manifest: 1, kind: 'engine', name, service: { number: service, wire } } as const,
     module: modules[0],
   });
+}
+
+function checkExpiryCommands({ spec, tables = [], commands }: Version): void {
+  for (const { name, expiry } of tables)
+    if (expiry?.command !== undefined && commands.get(expiry.command)?.internal !== true)
+      throw invalidArgument(
+        `defineEngine ${spec.name}: table ${name}: "expires" names ${expiry.command}, which is no internal command`,
+      );
 }
 
 function checkFirstState({ name, state }: Spec): void {

@@ -41,7 +41,7 @@ export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promi
   const log = (line: string): void => request.log(printable(line));
   const { plan, gaps, names } = await planned(admin, { ...request, log });
   for (const line of planLines(plan, names, flags.partial === true, gaps.length > 0)) log(line);
-  const isComplete = plan.conflicts.length + gaps.length === 0;
+  const isComplete = plan.conflicts.length + gaps.length + (plan.overdue?.length ?? 0) === 0;
   const amount = amountOf(plan.units);
   if (plan.units.length === 0) {
     log('There is nothing to put back.');
@@ -119,8 +119,9 @@ async function planned(
   );
 }
 
+/** An expiry counts as an ordinary call, because a mistake in the period may have brought it forward. */
 function isOwnWork({ command }: Call): boolean {
-  return command.startsWith('$') && command !== '$repair';
+  return command.startsWith('$') && command !== '$repair' && command !== '$expire';
 }
 
 /** The id of an import, a bulk repair or an undo contains the time at which it began. */
@@ -135,7 +136,7 @@ function* planLines(
   isPartial: boolean,
   hasGaps: boolean,
 ): Generator<string, void> {
-  const { calls, conflicts, units, stayingTimers } = plan;
+  const { calls, conflicts, units, stayingTimers, overdue = [] } = plan;
   yield `Found ${counted(calls.length, 'call')}:`;
   yield* someOf(calls, callText);
   const rows = units.flat().filter(({ table }) => table !== undefined);
@@ -153,6 +154,11 @@ function* planLines(
   }
   if (staying > 0 && !isPartial)
     yield '--partial puts back the other rows and fields, and --except leaves out a table.';
+  if (overdue.length > 0) {
+    yield `Leaving ${rowsText(overdue.length)} deleted that would expire again at once:`;
+    yield* someOf(overdue, (row) => rowName(row, names));
+    yield 'Correct or remove the "expires" of the table first, or use --since to take back the call that has set the time too.';
+  }
   if (stayingTimers.length > 0) yield `Cannot take back ${counted(stayingTimers.length, 'timer')}:`;
   for (const { timer, command, state } of stayingTimers)
     yield `  ${timer} (${command}) ${TIMER_STATES[state]}`;

@@ -120,6 +120,8 @@ export interface CatalogTable {
   /** Like `retired`, for the faults that an operator has accepted. A rollback removes these entries. */
   acceptedByOperator?: string[];
   recordedDefaults?: RecordedDefault[];
+  /** The signature of the `expires` that is in force. No row expires without it. */
+  expiry?: string | undefined;
 }
 
 /** The replicated description of the tables. With it, nodes with different code keep the same rules. */

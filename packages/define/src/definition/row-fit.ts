@@ -39,8 +39,9 @@ export function fitOf(
   schema: ArgumentSchema,
   key: readonly string[] | undefined,
   migrations: readonly RowMigration[],
+  expiryField?: string,
 ): RowFit | undefined {
-  if (schema === true && key === undefined) return undefined;
+  if (schema === true && key === undefined && expiryField === undefined) return undefined;
   const description = describeSchema(schema);
   const fields = fieldsOf(description.root);
   const defaults = constantDefaults(fields);
@@ -51,6 +52,7 @@ export function fitOf(
     [...completed].sort(),
     key,
     migrations.map(({ up, down }) => [String(up), String(down)]),
+    ...(expiryField === undefined ? [] : [expiryField]),
   ];
   return {
     digest: hashOf(JSON.stringify(rules)).slice(0, DIGEST_CHARS),

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { absentFields } from './absent-fields.js';
-import { coversAny } from './defaults.js';
+import { addDefaults, coversAny } from './defaults.js';
+import { expiryOf, type DeclaredExpiry } from './expiry.js';
 import { rowCheck, type RowCheck } from './row-check.js';
 import { fitOf, type RowFit } from './row-fit.js';
 import type { ArgumentSchema } from './spec.js';
@@ -48,7 +49,8 @@ export interface TableSchema {
   readonly rowSchema?: ArgumentSchema | undefined;
   /** The fields whose values are the key of each row. */
   readonly key?: readonly string[] | undefined;
-  /** Absent if the table has neither a schema nor key fields. */
+  readonly expiry?: DeclaredExpiry | undefined;
+  /** Absent if the table accepts any row. */
   readonly fit?: RowFit | undefined;
 }
 
@@ -76,6 +78,15 @@ export function schemasOf(
       ...indexes.map((fields) => indexOf(fields, false, demandHere)),
       ...unique.map((fields) => indexOf(fields, true, demandHere)),
     ];
+    const { expiry } = type;
+    const isOfExpiry = ({ fields }: IndexSchema): boolean =>
+      fields.length === 1 && fields[0] === expiry?.field;
+    demandHere(
+      expiry === undefined ||
+        (typeof expiry.field === 'string' && typeof (expiry.command ?? '') === 'string'),
+      '"expires" takes the name of a field, and optionally the name of an internal command',
+    );
+    if (expiry !== undefined && !all.some(isOfExpiry)) all.push(indexOf(expiry.field, false, demandHere));
     demand(
       new Set(all.map(({ fields }) => JSON.stringify(fields))).size === all.length,
       `table ${name} has two indexes on the same fields`,
@@ -99,11 +110,23 @@ export function schemasOf(
     } catch (error) {
       demandHere(false, `its schema is invalid: ${(error as Error).message}`);
     }
-    const fit = fitOf(type.schema ?? true, key, migrations);
+    const fit = fitOf(type.schema ?? true, key, migrations, expiry?.field);
+    if (expiry !== undefined) {
+      const ofSchema = check;
+      check = (row, ...rest) => (ofSchema?.(row, ...rest), void expiryOf(expiry, row));
+      try {
+        const defaults = {};
+        addDefaults(fit!.defaults, defaults);
+        expiryOf(expiry, defaults);
+      } catch (error) {
+        demandHere(false, `the default of ${(error as Error).message}`);
+      }
+    }
     const declared = all.map((index) => ({
       ...declare(index, migrations),
       hasDefault: coversAny(fit?.defaults, index.fields),
     }));
+    const index = declared.find(isOfExpiry)!;
     return {
       name,
       storedAs,
@@ -114,6 +137,7 @@ export function schemasOf(
       lacksField: type.schema && absentFields(type.schema),
       rowSchema: type.schema,
       key,
+      expiry: expiry && { ...expiry, index, signature: `${index.derivation} ${expiry.command ?? ''}` },
       fit,
     };
   });

@@ -1,3 +1,5 @@
+import { invalidArgument } from '@coterie/contract/portable';
+
 /**
  * A key, or one element of a tuple key. Keys of the same type are ordered by value. Strings are compared by UTF-16 code
  * units, and tuples are compared element by element.
@@ -303,6 +305,7 @@ export interface TableType<Row, K, Indexes = AnyIndex> {
   readonly options: object;
   readonly schema?: object | true | undefined;
   readonly keyFields?: readonly string[] | undefined;
+  readonly expiry?: { readonly field: string; readonly command?: string | undefined } | undefined;
 }
 
 /**
@@ -321,7 +324,24 @@ export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row,
   key<F extends [OwnKeyField<Row>, ...OwnKeyField<Row>[]]>(
     ...fields: F
   ): TableBuilder<Row, KeyOf<Row, F>, Indexes>;
+  /**
+   * Deletes each row soon after the time in this field, which is a `Date` or milliseconds since 1970. Reads return the
+   * row until then. A row without a value stays. The table gets an index on the field. See docs/reference/expiry.md.
+   * @param command an internal command that is scheduled with the key and the row of each deletion
+   */
+  expires<F extends FieldName<Row>>(
+    field: TimeField<Row, F>,
+    command?: string,
+  ): TableBuilder<Row, K, Indexes | [F]>;
 }
+
+/** The field's name if it can hold a time, and otherwise a text that the compiler's error shows. */
+type TimeField<Row, F> =
+  unknown extends FieldType<Row, F>
+    ? F
+    : NonNullable<FieldType<Row, F>> extends number | Date
+      ? F
+      : 'the time of expiry must be a Date or a number of milliseconds';
 
 type OwnKeyField<Row> = KeyField<Row, never> & keyof Row;
 type KeyOf<Row, F> = F extends [infer Only]
@@ -397,20 +417,26 @@ export function table(first: object | true = {}, second?: object): object {
     second !== undefined ||
     first === true ||
     ['~standard', '~refine', ...SCHEMA_KEYWORDS].some((key) => key in Object(first));
-  return hasSchema ? builderOf(second ?? {}, first) : builderOf(first, undefined);
+  return builderOf(hasSchema ? { options: second ?? {}, schema: first } : { options: first });
 }
 
-function builderOf(
-  options: Partial<Record<'indexes' | 'unique', unknown[]>>,
-  schema: object | true | undefined,
-  keyFields?: readonly string[],
-): object {
+function builderOf(type: TableType<unknown, unknown>): object {
+  const options: Partial<Record<'indexes' | 'unique', unknown[]>> = type.options;
   const adding =
     (list: 'indexes' | 'unique') =>
     (...fields: unknown[]): object =>
-      builderOf({ ...options, [list]: [...(options[list] ?? []), fields] }, schema, keyFields);
-  const key = (...fields: string[]): object => builderOf(options, schema, fields);
-  return { options, schema, keyFields, key, index: adding('indexes'), unique: adding('unique') };
+      builderOf({ ...type, options: { ...options, [list]: [...(options[list] ?? []), fields] } });
+  return {
+    ...type,
+    key: (...keyFields: string[]): object => builderOf({ ...type, keyFields }),
+    index: adding('indexes'),
+    unique: adding('unique'),
+    expires(field: string, command?: string): object {
+      if (type.expiry !== undefined)
+        throw invalidArgument(`expires: the rows of this table already expire by ${type.expiry.field}`);
+      return builderOf({ ...type, expiry: { field, command } });
+    },
+  };
 }
 
 export type TableTypes = Readonly<Record<string, TableType<unknown, unknown>>>;

@@ -1,10 +1,12 @@
+import { attempt } from '@coterie/contract';
 import type { RecordedDefault } from '../../definition/catalog.js';
+import { expiryOf } from '../../definition/expiry.js';
 import { shapeOf, storedRow } from '../../handlers/rows.js';
 import { fieldsToUndo } from '../../history/field-merge.js';
 import { isRow, isSame, type Edit, type Histories } from '../../history/key-histories.js';
 import { rowDigest } from '../../history/row-digest.js';
-import type { Reversal } from '../../history/undo-plan.js';
-import type { Inspection, Undo, UndoneRow, UndoneTimer } from '../../wire/repair.js';
+import type { Reversal, UndoPlan } from '../../history/undo-plan.js';
+import type { ExpiringTables, Inspection, Undo, UndoneRow, UndoneTimer } from '../../wire/repair.js';
 
 /** The node migrates one request's rows in the ring's thread. */
 const MAX_REQUEST_CHARS = 64 * 1024;
@@ -64,6 +66,14 @@ export async function upgradeRows({ edits, defaults }: Histories, ask: Ask): Pro
         });
       }
   for (const [edit, was, is] of sides) [edit.was, edit.is] = [was.text, is.text];
+}
+
+/** An undo of nothing but expiries would achieve nothing for an overdue row, and would run its command a second time. */
+export function withoutOverdue(plan: UndoPlan, { now, fields }: ExpiringTables): UndoPlan {
+  const isOverdue = ({ table = '', after }: Reversal): boolean =>
+    fields.has(table) && attempt(() => expiryOf({ field: fields.get(table)! }, after) <= now) === true;
+  const units = plan.units.filter((unit) => !unit.some(isOverdue));
+  return { ...plan, units, overdue: plan.units.flat().filter(isOverdue) };
 }
 
 /** A row between two edits. */

@@ -27,7 +27,7 @@ import {
 } from '../../wire/index.js';
 import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
 import { namedFields } from '../../definition/table-schema.js';
-import type { HeldTable } from '../../wire/repair.js';
+import type { ExpiringTables, HeldTable } from '../../wire/repair.js';
 import { HeldSnapshot, type SnapshotPart } from './held-snapshot.js';
 import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 
@@ -97,6 +97,7 @@ export class Inspections {
 
   private describe(inspection: Inspection, client: Client): Result {
     if (inspection?.kind === 'schema') return [this.schema];
+    if (inspection?.kind === 'expiry') return [this.expiringTables];
     if (inspection?.kind === 'snapshot') return this.snapshot(inspection.table, client);
     if (inspection?.kind === 'snapshots') return [this.snapshotOfAll(client)];
     if (inspection?.kind !== 'rowType') throw new InvalidCallError('this node cannot answer that');
@@ -120,6 +121,13 @@ export class Inspections {
       })),
       internal: Object.fromEntries(internal.map(([name, { run }]) => [name, Math.max(0, run.length - 1)])),
     };
+  }
+
+  private get expiringTables(): ExpiringTables {
+    const fields = this.runtime.schemas.flatMap(({ storedAs, expiry }) =>
+      expiry === undefined ? [] : [[storedAs, expiry.field] as const],
+    );
+    return { now: this.replica.tables.now, fields: new Map(fields) };
   }
 
   private snapshot(name: string, client: Client): Result {

@@ -10,7 +10,7 @@ import {
   type CatalogIndex,
   type CatalogTable,
 } from '../../definition/catalog.js';
-import { MAX_REMEMBERED, digestOf, historyWith, isScan, scanOf } from '../../definition/scans.js';
+import { MAX_REMEMBERED, digestOf, historyWith, isScan, isUnproven, scanOf } from '../../definition/scans.js';
 import { digestOfTables, possibleTableRename } from '../../definition/table-sets.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
 import { isStored, type DeclaredIndex, type TableSchema } from '../../definition/table-schema.js';
@@ -31,6 +31,9 @@ interface Settled {
   readonly mayBeRenamed: boolean;
 }
 
+/** The changes that depend on all tables. */
+const NOTES = [noteTables, noteExpiry];
+
 /** Brings the catalog in line with this node's code. */
 export class CatalogChanges {
   private settled: Settled | undefined;
@@ -47,7 +50,8 @@ export class CatalogChanges {
     const nodes = peers.lacking(() => false).join();
     const needsChange = (schema: TableSchema): boolean =>
       nextChange(keyspace, catalog, schema, peers) !== undefined;
-    const needsNote = (): boolean => noteTables(keyspace, catalog, schemas, peers) !== undefined;
+    const needsNote = (): boolean =>
+      NOTES.some((note) => note(keyspace, catalog, schemas, peers) !== undefined);
     if (settled?.catalog === catalog && settled.codes === codes && settled.nodes === nodes)
       return settled.unfit.some(needsChange) || (settled.mayBeRenamed && needsNote());
     if (schemas.some(needsChange) || needsNote()) return true;
@@ -64,7 +68,7 @@ export class CatalogChanges {
     const { schemas, peers } = this;
     for (const schema of schemas)
       for (let change; (change = nextChange(writes, copy, schema, peers));) change(copy, writes);
-    noteTables(writes, copy, schemas, peers)?.(copy, writes);
+    for (const note of NOTES) note(writes, copy, schemas, peers)?.(copy, writes);
   }
 }
 
@@ -110,9 +114,46 @@ function noteTables(
   return (copy) => void (copy.tableSets = { names, history: historyWith(history, digest) });
 }
 
-function addTable({ storedAs: name, shape: own }: TableSchema, { codes }: Peers): CatalogChange {
+/**
+ * Puts an `expires` in force once its rollout has succeeded, so that a failed one has deleted nothing. From then on absent
+ * nodes do not count, but a member with another declaration ends it, because that may be a rollback.
+ */
+function noteExpiry(
+  keyspace: Keyspace,
+  catalog: Catalog,
+  schemas: readonly TableSchema[],
+  peers: Peers,
+): CatalogChange | undefined {
+  const tableOf = ({ tables }: Catalog, { storedAs }: TableSchema): CatalogTable => named(tables, storedAs)!;
+  const hasPassed = (): boolean =>
+    !schemas.some((schema) => isUnproven(tableOf(catalog, schema), schema)) &&
+    possibleTableRename(keyspace, catalog, namesOf(schemas)) === undefined;
+  const wanted = (schema: TableSchema): string | undefined => {
+    const own = schema.expiry?.signature;
+    if (own === undefined) return undefined;
+    const agrees = (code: CodeSummary): boolean => hasSameExpiry(schema, code);
+    const isInForce =
+      tableOf(catalog, schema).expiry === own
+        ? peers.codes.every(agrees)
+        : peers.lacking(agrees).length === 0 && hasPassed();
+    return isInForce ? own : undefined;
+  };
+  const changed = schemas.filter((schema) => wanted(schema) !== tableOf(catalog, schema).expiry);
+  if (changed.length === 0) return undefined;
+  return (copy) => changed.forEach((schema) => (tableOf(copy, schema).expiry = wanted(schema)));
+}
+
+/** Code that lacks the table has no rows to lose. */
+export function hasSameExpiry({ storedAs, expiry }: TableSchema, { tables }: CodeSummary): boolean {
+  const theirs = named(tables, storedAs);
+  return theirs === undefined || theirs.expiry === expiry?.signature;
+}
+
+/** A new table has no earlier rows, so its `expires` waits for no absent voter. */
+function addTable({ storedAs: name, shape: own, expiry }: TableSchema, { codes }: Peers): CatalogChange {
   const shape = Math.min(own, ...codes.map(({ tables }) => named(tables, name)?.shape ?? Infinity));
-  return ({ tables }) => void tables.push({ name, shape, oldestShape: shape, indexes: [] });
+  return ({ tables }) =>
+    void tables.push({ name, shape, oldestShape: shape, indexes: [], expiry: expiry?.signature });
 }
 
 function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): CatalogChange | undefined {

@@ -2,14 +2,6 @@ import type { Logger, Problem } from '@coterie/contract';
 
 /** The time limit ends a handler's attempts after fewer terminations than this, so a handler is not what is counted. */
 const MIN_REPORTED = 20;
-const TITLES = {
-  catalog: 'declaring the tables and indexes',
-  timers: 'scheduling timers and actions',
-  passes: 'a pass over a table',
-};
-
-/** What a batch does before it runs the calls. */
-export type BackgroundWork = keyof typeof TITLES;
 
 /**
  * Notices background work that the time limit terminates in every batch. Unlike a handler, such work cannot fail, so
@@ -28,12 +20,12 @@ export class Overruns {
     private readonly changed: () => void,
   ) {}
 
-  /** @param terminated the work that the time limit has terminated, or undefined if the batch has reached its calls */
-  batchEnded(terminated: BackgroundWork | undefined): void {
+  /** @param terminated the title of the work that the time limit has terminated, or undefined if the batch has reached its calls */
+  batchEnded(terminated: string | undefined): void {
     if (terminated === undefined) return this.reset();
     if (++this.count !== MIN_REPORTED) return;
     const { what, hint } = (this.problem = {
-      what: `In the engine ${this.engine}, ${TITLES[terminated]} keeps exceeding the time limit of ${this.limitMs} ms, so commands have to wait.`,
+      what: `In the engine ${this.engine}, ${terminated} keeps exceeding the time limit of ${this.limitMs} ms, so commands have to wait.`,
       hint: 'The node keeps trying. Raise the handlerTimeout of the engine, or give the node more CPU time.',
     });
     this.logger.warn(`${what} ${hint}`);

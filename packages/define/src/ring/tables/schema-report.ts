@@ -2,6 +2,7 @@ import type { NodeId, Problem } from '@coterie/contract';
 import type { ProblemFinders } from '../problem-report.js';
 import type { Replica } from '../replica.js';
 import { tasksOf, titleOf } from './backfills.js';
+import { hasSameExpiry } from './catalog-changes.js';
 import { scansOf } from './scan-pass.js';
 import { duplicateRows } from '../../handlers/duplicates.js';
 import { pairsWith } from '../../storage/keyspace.js';
@@ -21,6 +22,7 @@ export function schemaProblems(
     undeclared: () => undeclared(engine, replica),
     stuck: () => stuck(engine, replica, schemas),
     duplicates: () => duplicates(engine, replica),
+    expiry: () => waitingExpiry(engine, replica, schemas),
     partly_durable: () => partlyDurable(engine, replica),
   };
 }
@@ -73,6 +75,24 @@ function duplicates(engine: string, { tables: { catalog, store } }: Replica): Pr
         hint: 'The index refuses new duplicates. Change or delete the old ones with a command, "coterie set-row" or "coterie delete-row".',
       };
     }
+  return undefined;
+}
+
+function waitingExpiry(
+  engine: string,
+  { peers, tables }: Replica,
+  schemas: readonly TableSchema[],
+): Problem | undefined {
+  for (const schema of schemas) {
+    const table = schema.expiry && named(tables.catalog.tables, schema.storedAs);
+    if (table === undefined || table.expiry === schema.expiry!.signature) continue;
+    const lacking = peers.lacking((code) => hasSameExpiry(schema, code));
+    if (lacking.length > 0)
+      return {
+        what: `In the engine ${engine}, the rows of ${schema.name} do not expire yet, because the same "expires" does not run on ${nodesNamed(lacking)}.`,
+        hint: 'Finish the rollout, and start or remove the absent voters.',
+      };
+  }
   return undefined;
 }
 
