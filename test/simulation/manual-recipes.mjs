@@ -73,10 +73,11 @@ await test('a session lasts while it is used', async (t) => {
   const [ann, bob, eve] = await Promise.all(['ann', 'bob', 'eve'].map((user) => one.login(user)));
   await one.logout(eve);
   c.crash(1);
-  const { touched } = await two.find(ann);
+  const { until } = await two.find(ann);
+  const touched = until - 15 * MINUTE_MS;
   const clock = t.mock.method(Date, 'now', () => touched + MINUTE_MS / 2);
   await userOf(two, ann);
-  assert.equal((await two.find(ann)).touched, touched);
+  assert.equal((await two.find(ann)).until, until);
   await c.run(2 * MINUTE_MS);
   clock.mock.mockImplementation(() => touched + 2 * MINUTE_MS);
   assert.deepEqual([await userOf(two, ann), await userOf(two, eve)], ['ann', undefined]);

@@ -2,14 +2,12 @@ import { defineEngine, table } from '@coterie/sdk/define';
 
 export const limiter = defineEngine({
   name: 'limiter',
-  tables: { counts: table<number>() },
+  tables: { windows: table<{ used: number; until: number }>().expires('until') },
   schemas: { take: [{ type: 'string' }, { type: 'integer' }, { type: 'integer' }] },
-  internal: { forget: ({ counts }, key: string) => counts.delete(key) },
   commands: {
-    take({ counts, after }, key: string, limit: number, ms: number) {
-      const used = counts.get(key) ?? 0;
-      if (used === 0) after(ms, 'forget', key);
-      counts.set(key, used + 1);
+    take({ windows, now }, key: string, limit: number, ms: number) {
+      const { used, until } = windows.get(key) ?? { used: 0, until: now + ms };
+      windows.set(key, { used: used + 1, until });
       return used < limit;
     },
   },
