@@ -1,7 +1,7 @@
 /* What `expires` declares, and which values its field may hold. */
 import { inspect, types } from 'node:util';
 import { valueAt } from './index-values.js';
-import type { DeclaredIndex } from './table-schema.js';
+import type { DeclaredIndex } from './index-schema.js';
 
 /** September 2001. Seconds since 1970 and durations are smaller, and would make a row expire at once. */
 export const EARLIEST_EXPIRY = 1e12;

@@ -1,6 +1,6 @@
 import { attempt } from '@coterie/contract';
 import { encodePart } from '../storage/keys.js';
-import type { IndexSchema } from './table-schema.js';
+import type { IndexSchema } from './index-schema.js';
 
 /** Stands for a null in an index with `nulls: 'first'`. Its tag sorts before the tags of all keys. */
 export const NULL_PART = 'a\x01';

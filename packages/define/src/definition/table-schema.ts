@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { absentFields } from './absent-fields.js';
 import { addDefaults, coversAny } from './defaults.js';
 import { expiryOf, type DeclaredExpiry } from './expiry.js';
+import type { DeclaredIndex, IndexSchema } from './index-schema.js';
 import { rowCheck, type RowCheck } from './row-check.js';
 import { fitOf, type RowFit } from './row-fit.js';
 import type { ArgumentSchema } from './spec.js';
@@ -12,24 +13,7 @@ const NAME_RULE = 'a name is a letter, then up to 39 letters, digits and _';
 const DIGEST_CHARS = 12;
 const MAX_KEY_FIELDS = 8;
 
-export interface IndexSchema {
-  readonly fields: readonly string[];
-  readonly unique: boolean;
-  /** Equal for equal indexes, in any version of the code. */
-  readonly signature: string;
-  /** These two are known only to the code that declares the index, and are not in the catalog. */
-  readonly nulls?: IndexOptions['nulls'] | undefined;
-  readonly hasPaths?: boolean;
-}
-
-export interface DeclaredIndex extends IndexSchema {
-  /** The first shape in which rows have the indexed fields as this code sees them. */
-  readonly since: number;
-  /** A digest that is equal in all code that derives the same entries from rows of earlier shapes. */
-  readonly derivation: string;
-  /** Whether a default can provide one of the values, so that the index lists a row only once that is stored. */
-  readonly hasDefault?: boolean;
-}
+export type { DeclaredIndex, IndexSchema };
 
 /** A table as this node's code declares it. */
 export interface TableSchema {

@@ -1,7 +1,6 @@
 import type { Catalog } from '../../definition/catalog.js';
 import type { Keyspace } from '../../storage/keyspace.js';
 import type { Batch } from './batch.js';
-import type { SchemaChanges } from './schema-changes.js';
 import { isShifting } from './shift-progress.js';
 import { continueShift } from './time-shift.js';
 
@@ -26,7 +25,7 @@ export interface Phase {
 }
 
 export interface Workers {
-  readonly schemaChanges: SchemaChanges;
+  readonly schemaChanges: { readonly declaring: Work; readonly passes: Work };
   readonly actions: Work;
   readonly scheduled: readonly Work[];
   readonly expiry: readonly Work[];
