@@ -14,6 +14,26 @@ export const plugin = defineEngine({
   tables: { rows: table() },
   commands: { put: ({ rows }, key) => void rows.set(key, true) },
 });`;
+const KEYS = `
+import * as sdk from '@coterie/sdk';
+import { defineEngine, table, use } from '@coterie/sdk/define';
+export const keys = defineEngine({
+  name: '${NAME}',
+  tables: { rows: table() },
+  expose: { calls: ['whoami'] },
+  commands: { put: ({ rows }, key) => void rows.set(key, true), remove: ({ rows }, key) => rows.delete(key) },
+  queries: { find: ({ rows }, key) => (rows.has(key) ? { id: key } : undefined), whoami: ({ auth }) => auth.id },
+});
+const useFactory = ({ owner }) => {
+  const client = use(keys, owner);
+  return ({ headers: { key } }) => {
+    while (key === 'loop');
+    return key === 'hang' ? new Promise(() => {}) : client.find(key);
+  };
+};
+// The previous release has no such token.
+const provides = sdk.Authenticator ? [sdk.provide(sdk.Authenticator, { inject: { owner: sdk.Owner }, useFactory })] : [];
+export const plugin = sdk.definePlugin({ engines: [keys.engine], provides });`;
 const READY = '200 ready\n';
 const NO_HTTP = '503 not ready: the server of the http section is not listening\n';
 
@@ -103,4 +123,46 @@ describe('/readyz of a daemon with an http section', function () {
         renameSync(`${tokens}.away`, tokens);
       }
     }));
+});
+
+describe("A plugin's Authenticator in a daemon", function () {
+  this.timeout(300_000);
+
+  it('follows a table that the previous release writes, and survives a flood, a hang and a loop', async () => {
+    await Deployment.of('daemon', KEYS, { size: 2 }, async (deployment) => {
+      await deployment.stop(2);
+      deployment.start(2, { checkout: await releasedProject() });
+      await deployment.ready(2);
+      const operate = async (node: number, method: string): Promise<void> => {
+        const call = { method: 'POST', body: '["lamp"]', headers: { authorization: `Bearer ${TOKEN}` } };
+        assert.equal((await fetch(`${deployment.url(node)}/${NAME}/${method}`, call)).status, 200);
+      };
+      const whoami = (node: number, key: string, accept = '*/*'): Promise<Response> =>
+        fetch(`${deployment.url(node)}/${NAME}/whoami`, { headers: { key, accept } });
+      const statusOf = (node: number, key: string): Promise<number> =>
+        whoami(node, key).then(async (response) => (await response.text(), response.status));
+      const ring = (): Promise<string> => deployment.coterie(1, 'db', 'get', 'stats.srp.operational_entered');
+
+      await operate(2, 'put');
+      const before = await ring();
+      assert.match(before, /\d ?$/);
+      assert.equal(await (await whoami(1, 'lamp')).json(), 'lamp');
+      assert.equal(await statusOf(2, 'lamp'), 401);
+
+      const stream = await whoami(1, 'lamp', 'text/event-stream');
+      const hung = statusOf(1, 'hang');
+      const flood = await Promise.all(Array.from({ length: 200 }, (_, i) => statusOf(1, `guess-${i}`)));
+      assert.deepEqual(new Set(flood), new Set([401]));
+      await operate(2, 'remove');
+      assert.equal(await statusOf(1, 'lamp'), 401);
+      assert.match(await stream.text(), /^data: "lamp"$[^]*^event: error\ndata: .*"status":401/m);
+      assert.equal(await hung, 503);
+
+      assert.equal(await statusOf(1, 'loop'), 503);
+      await operate(1, 'put');
+      assert.equal(await statusOf(1, 'lamp'), 503);
+      await deployment.status(1, /its authenticator never returned, and was stopped/);
+      assert.equal(await ring(), before);
+    });
+  });
 });

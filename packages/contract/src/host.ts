@@ -23,6 +23,7 @@ export type { Durability, Keeper } from './ports/durability.js';
 export type { TokenOutbox } from './ports/token-hook.js';
 
 // Ports that a host may offer
+export { GuardedAuthenticator } from './ports/authenticator.js';
 export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
 export { ImportableEngines, LoadedModules } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';

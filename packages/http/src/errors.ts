@@ -31,7 +31,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_HTTP_AUTHENTICATE: {
     meaning:
-      'The "authenticate" function threw an error or returned an invalid identity, or the keys for verifying JWTs cannot be fetched. Requests from end users fail while the problem lasts.',
+      'The "authenticate" function or the Authenticator of a plugin threw an error, gave no answer or returned an invalid identity, or the keys for verifying JWTs cannot be fetched. Requests from end users fail while the problem lasts.',
     remedy: 'Read the message for the cause. To refuse a request, "authenticate" should return undefined.',
   },
   COTERIE_W_HTTP_CREDENTIALS: {

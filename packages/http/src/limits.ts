@@ -77,5 +77,7 @@ export const CALL_TIMEOUT_MS = 10_000;
 export const MAX_UNREAD_EVENT_BYTES = 4 * 1024 * 1024;
 /** The calls of one end user that the engine has at a time. */
 export const USER_WINDOWS = { commands: 16, queries: 8 };
+/** The requests that a plugin's `Authenticator` has at a time. */
+export const PLUGIN_WINDOW = 16;
 /** How long a request may take to arrive, and a reader to take what was sent. */
 export const PEER_TIMEOUT_MS = 30_000;

@@ -138,6 +138,20 @@ describe('The files that the http section names', () => {
     assert.match(faults.join(), /^jwt_key_file: .* as jwt_secret_file$/);
   });
 
+  it('leave JWTs to a plugin only if no key is configured, and not if the key is missing', async () => {
+    const token = await new SignJWT({ sub: 'ada' })
+      .setProtectedHeader({ alg: 'HS256' })
+      .sign(Buffer.from(SECRET));
+    const userWith = async (settings: object): Promise<unknown> => {
+      const section = { listen: '', ...LOGIN, ...settings };
+      const { authenticate } = secretsOf(section, await readFiles(section), () => ({ id: 'anybody' }));
+      return authenticate!(requestWith({ authorization: `Bearer ${token}` }));
+    };
+    assert.deepEqual(await userWith({}), { id: 'anybody' });
+    for (const setting of ['jwt_key_file', 'jwt_secret_file'])
+      assert.equal(await userWith({ [setting]: join(folder, 'missing') }), undefined);
+  });
+
   it('verify JWTs with jwt_secret_file, and need an issuer and an audience for that', async () => {
     const files = { jwt_secret_file: `${SECRET}\n` };
     const token = await new SignJWT({ sub: 'ada', iss: 'login', azp: 'notes', exp: 2 ** 32 })

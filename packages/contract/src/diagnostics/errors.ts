@@ -248,7 +248,8 @@ export const errors = {
     remedy: 'Set ring0_addr to an IP address, add the name to /etc/hosts, or change totem.ip_version.',
   },
   COTERIE_E_INJECT_CONSTRUCTOR: {
-    meaning: 'The constructor of a class in a plugin threw an error.',
+    meaning:
+      'The constructor of a class in a plugin threw an error, or a plugin provides an Authenticator that is not a function.',
     remedy: 'Read the error in the message, and report it to the author of the plugin.',
   },
   COTERIE_E_INJECT_CYCLE: {

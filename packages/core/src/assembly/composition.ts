@@ -26,13 +26,19 @@ import {
   type KeptLines,
   type Transport,
 } from '@coterie/contract';
-import { CallMonitor, engineIdentity, PerProcessServices } from '@coterie/contract/host';
+import {
+  CallMonitor,
+  engineIdentity,
+  GuardedAuthenticator,
+  PerProcessServices,
+} from '@coterie/contract/host';
 import { EngineTimers } from '../engines/engine-timers.js';
 import type { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { PluginContainers, type PluginContainer, type Ports } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import type { HookedCalls } from '../routing/call-monitor.js';
+import { authenticatorOf } from './authenticator.js';
 import { monitorOf } from './call-hooks.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
@@ -120,8 +126,13 @@ export class Composition {
     for (const { container } of this.all) container.constructServices();
     this.scheduleReadyHooks(offer);
     this.monitor = offer.clientRouter.monitor = monitorOf(containers.services, offer);
+    const enginesOf = new Map<string, RunningEngine[]>(this.all.map(({ manifest }) => [manifest.name, []]));
     containers.add(
-      given([CallMonitor, this.monitor], [PerProcessServices, perProcessServices(containers.services)]),
+      given(
+        [GuardedAuthenticator, authenticatorOf(containers.services, enginesOf, offer)],
+        [CallMonitor, this.monitor],
+        [PerProcessServices, perProcessServices(containers.services)],
+      ),
     );
     const engines: RunningEngine[] = [];
     for (const { plugin, manifest, container, guard } of this.all) {
@@ -134,6 +145,7 @@ export class Composition {
         if (running === undefined) continue;
         this.hosts.set(running, host);
         engines.push(running);
+        enginesOf.get(manifest.name)!.push(running);
       }
       for (const type of plugin.frontEnds) {
         const owner = offer.owners.open(manifest.name, guard);

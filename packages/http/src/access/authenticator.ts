@@ -27,6 +27,9 @@ export interface Credentials {
   readonly authenticate: Authenticate | undefined;
 }
 
+/** Stands for a result that is no identity, and could not be passed on from another thread. */
+export class InvalidIdentity extends TypeError {}
+
 const WARNING_INTERVAL_MS = 60_000;
 
 /** Finds the principal of a request. */
@@ -75,7 +78,7 @@ export class Authenticator {
     } catch (error) {
       if ((error as { statusCode?: unknown } | undefined)?.statusCode === 401)
         throw unauthorised(String((error as Error).message));
-      throw this.failed(503, error);
+      throw this.failed(error instanceof InvalidIdentity ? 500 : 503, error);
     } finally {
       clearTimeout(timer);
     }

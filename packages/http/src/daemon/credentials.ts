@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
-import type { Authenticate, Credentials } from '../access/authenticator.js';
+import { bearerOf, type Authenticate, type Credentials } from '../access/authenticator.js';
 import { jwt } from '../access/jwt.js';
 import { Tokens } from '../access/tokens.js';
 import { checkedPair, type TlsPair } from './certificate.js';
@@ -61,7 +61,8 @@ export async function readFiles(section: Section): Promise<Files> {
   return { texts, faults, warnings };
 }
 
-export function secretsOf(section: Section, files: Files): Secrets {
+/** @param plugin the `Authenticator` that a plugin provides */
+export function secretsOf(section: Section, files: Files, plugin?: Authenticate): Secrets {
   const { texts } = files;
   const faults = [...files.faults];
   const refusedLines: string[] = [];
@@ -85,13 +86,19 @@ export function secretsOf(section: Section, files: Files): Secrets {
     audience: section.jwt_audience ?? '',
     audienceClaim: section.jwt_audience_claim,
   };
-  const authenticate: Authenticate | undefined =
+  const verify: Authenticate | undefined =
     attempt('jwt_key_file', (key) => jwt({ key, ...claims })) ??
     attempt('jwt_secret_file', (secret) => {
       // Replacement characters would make it another secret, and a weaker one.
       if (isMisdecoded(secret)) throw new Error(`it ${NOT_TEXT}`);
       return jwt({ secret: secret.trim(), ...claims });
     });
+  // The settings count, and not the files, so that deleting a key does not pass its JWTs on to the plugin.
+  const hasKeys = (section.jwt_key_file ?? section.jwt_secret_file) !== undefined;
+  const authenticate: Authenticate | undefined =
+    plugin && hasKeys
+      ? (request) => (isJwt(bearerOf(request)) ? verify?.(request) : plugin(request))
+      : (plugin ?? verify);
   if (section.jwt_key_file !== undefined && section.jwt_secret_file !== undefined)
     faults.unshift('set either jwt_key_file or jwt_secret_file');
   const tls = attempt('tls_cert_file', (cert) => checkedPair(cert, texts.tls_key_file ?? ''));
@@ -104,4 +111,10 @@ export function secretsOf(section: Section, files: Files): Secrets {
         'there is no token: set token_file, read_token_file or jwt_key_file, and fill the file',
     );
   return { tokens, authenticate, tls, faults, warnings: [...refusedLines, ...files.warnings] };
+}
+
+/** Returns whether the token begins with the header of a JWT. Dots alone prove nothing, because API keys have them too. */
+function isJwt(token = ''): boolean {
+  const [header = '', ...rest] = token.split('.', 3);
+  return rest.length === 2 && /^\s*\{[^]*"alg"/.test(Buffer.from(header, 'base64url').toString());
 }

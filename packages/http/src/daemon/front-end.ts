@@ -13,7 +13,9 @@ import {
   type FrontEnd,
   type Timer,
 } from '@coterie/sdk';
+import { GuardedAuthenticator } from '@coterie/sdk/host';
 import { checkFiles } from './file-check.js';
+import { PluginAnswers } from './plugin-answers.js';
 import type { Section, ServerData, ServerNote, StopOrder } from './settings.js';
 
 const RETRY_MS = 10_000;
@@ -47,6 +49,7 @@ export class HttpFrontEnd implements FrontEnd {
     @inject(Logger) private readonly log: Logger,
     @inject(LocalSocket, { optional: true }) private readonly socket: LocalSocket | undefined,
     @inject(Refusals) private readonly refusals: Refusals,
+    @inject(GuardedAuthenticator, { optional: true }) private readonly authenticator?: GuardedAuthenticator,
   ) {
     this.retry = timers.timer(() => void this.change());
     config.onReload(() => void this.change());
@@ -88,14 +91,18 @@ export class HttpFrontEnd implements FrontEnd {
     if (missing.length > 0)
       this.log.warn(`COTERIE_W_HTTP_START: the daemon runs no engine ${missing.join(', ')}`);
     const served = names.filter((name) => !missing.includes(name)).join(', ') || 'no engine';
-    const workerData: ServerData = { section, engines, path: this.socket.path };
+    const { authenticator } = this;
+    const hasPlugin = authenticator !== undefined;
+    const workerData: ServerData = { section, engines, path: this.socket.path, hasPlugin };
     const thread = (this.thread = new Worker(new URL('server.js', import.meta.url), {
       workerData,
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
     }));
+    const answers = authenticator && new PluginAnswers(authenticator, (answer) => thread.postMessage(answer));
     thread.on('error', ({ message }: Error) => this.thread === thread && this.failed(message));
     thread.on('message', (note: ServerNote) => {
       if (note.kind === 'listening' && this.thread === thread) this.listening(section, served);
+      else if (note.kind === 'question') answers!.ask(note);
       else if (note.kind === 'warning') this.log.warn(note.text);
       else if (note.kind === 'refused') this.refusals.report(note.limit, note.count);
       else if ('problem' in note && this.thread === thread)
@@ -107,6 +114,8 @@ export class HttpFrontEnd implements FrontEnd {
     this.setFault(undefined);
     this.database.set(LISTENING, value.u8(1));
     this.log.info(`serves ${engines} at ${certificate === undefined ? 'http' : 'https'}://${listen}/`);
+    if (this.authenticator !== undefined)
+      this.log.info(`the plugin ${this.authenticator.plugin} authenticates end users`);
     if (certificate === undefined && !/^(127\.|\[::1\]|localhost:)/.test(listen))
       this.log.warn(`COTERIE_W_HTTP_CLEARTEXT: ${listen} has no TLS certificate`);
   }

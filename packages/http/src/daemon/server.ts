@@ -16,7 +16,8 @@ import { HEADER_SIZE, REQUEST_TIME, batched, connectionLimit } from '../refusals
 import type { EngineAddress } from '../served-engine.js';
 import { expiryProblem } from './certificate.js';
 import { readFiles, secretsOf } from './credentials.js';
-import type { ServerData, ServerNote, StopOrder } from './settings.js';
+import { PluginQuestions } from './plugin-questions.js';
+import type { Answer, ServerData, ServerNote, StopOrder } from './settings.js';
 
 // An import would load all of undici.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -28,15 +29,22 @@ const REREAD_MS = 5000;
 const DESCRIBE_WAIT_MS = 60_000;
 const MAX_LOGGED_FAULTS = 10;
 
-const { section, engines, path } = workerData as ServerData;
+const { section, engines, path, hasPlugin } = workerData as ServerData;
 const tell = (note: ServerNote): void => parentPort!.postMessage(note);
 
 // On Linux this changes only the calling thread, which has inherited the daemon's priority.
 if (process.platform === 'linux' && getPriority() < 0) setPriority(0);
 
 const warn = (text: string): void => tell({ kind: 'warning', text });
+const questions = new PluginQuestions(tell);
+const plugin = hasPlugin ? questions.authenticate.bind(questions) : undefined;
+const stopOrder = new Promise<StopOrder>((resolve) =>
+  parentPort!.on('message', (message: Answer | StopOrder) =>
+    'id' in message ? questions.answered(message) : resolve(message),
+  ),
+);
 let files = await readFiles(section);
-const secrets = secretsOf(section, files);
+const secrets = secretsOf(section, files, plugin);
 if (secrets.faults.length > 0) throw new Error(secrets.faults[0]);
 const origins = section.origins?.match(/[^\s,]+/g) ?? [];
 const limits = limitsOf(budgetOf(section.memory));
@@ -79,7 +87,7 @@ reportFaults(secrets.warnings);
 checkGrants(secrets.tokens);
 setInterval(() => void reread().then(checkExpiry), REREAD_MS);
 
-const [{ hasNodeLeft }] = (await once(parentPort!, 'message')) as [StopOrder];
+const { hasNodeLeft } = await stopOrder;
 server.close();
 await gateway.close(hasNodeLeft);
 // The responses to the last calls have yet to be written.
@@ -97,7 +105,7 @@ async function reread(): Promise<void> {
   const next = await readFiles(section);
   if (isDeepStrictEqual(next, files)) return;
   files = next;
-  const { tls, faults, warnings, ...credentials } = secretsOf(section, next);
+  const { tls, faults, warnings, ...credentials } = secretsOf(section, next, plugin);
   reportFaults([...faults, ...warnings]);
   if (server instanceof TlsServer && tls !== undefined) server.setSecureContext((tlsInUse = tls));
   checkGrants(credentials.tokens);

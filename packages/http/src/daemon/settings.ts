@@ -1,4 +1,4 @@
-import type { Limit, Problem } from '@coterie/sdk';
+import type { Authenticator, Limit, Problem } from '@coterie/sdk';
 import type { EngineAddress } from '../served-engine.js';
 
 /** The section `http`, as its schema has checked it. */
@@ -24,10 +24,27 @@ export interface ServerData {
   readonly engines: readonly EngineAddress[];
   /** The daemon's socket. */
   readonly path: string;
+  /** Whether a plugin provides an `Authenticator`. */
+  readonly hasPlugin: boolean;
 }
 
-/** From the server's thread. To it goes any message, which stops it. */
+/** Asks the plugin's `Authenticator` who has sent a request. */
+export interface Question {
+  readonly kind: 'question';
+  readonly id: number;
+  readonly request: Parameters<Authenticator>[0];
+}
+
+/** What the function has returned, as typed JSON, or why that is no plain data, or the error that it has thrown. */
+export type Answer = { readonly id: number } & (
+  | { readonly user: string }
+  | { readonly invalid: string }
+  | { readonly error: { readonly name: string; readonly message: string; readonly statusCode?: 401 } }
+);
+
+/** From the server's thread. */
 export type ServerNote =
+  | Question
   | { readonly kind: 'listening' }
   | { readonly kind: 'warning'; readonly text: string }
   | { readonly kind: 'refused'; readonly limit: Limit; readonly count: number | undefined }
@@ -37,7 +54,7 @@ export type ServerNote =
       readonly problem: Problem | undefined;
     };
 
-/** The only message that the server's thread receives. */
+/** Stops the server's thread, which otherwise receives only answers. */
 export interface StopOrder {
   /** False for a reload, during which the node still answers the calls in flight. */
   readonly hasNodeLeft: boolean;
