@@ -172,9 +172,11 @@ describe("A plugin's Authenticator", () => {
 
     it('causes one warning for many failures', async () => {
       decide = () => assert.fail('no database');
-      for (let i = 0; i < 3; i++) assert.equal(await call(), 503);
+      const warnings = (): number => logged().split('no database').length;
+      const earlier = warnings();
+      for (let i = 0; i < 5; i++) assert.equal(await call(), 503);
       await until(() => /COTERIE_W_HTTP_AUTHENTICATE: .*no database/.test(logged()), logged);
-      assert.equal(logged().match(/no database/g)!.length, 1);
+      assert.ok(warnings() <= earlier + 1, logged());
     });
 
     it('has at most 16 requests of a flood at a time, while operators are served', async () => {

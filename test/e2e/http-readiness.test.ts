@@ -28,6 +28,7 @@ const useFactory = ({ owner }) => {
   const client = use(keys, owner);
   return ({ headers: { key } }) => {
     while (key === 'loop');
+    if (key === 'late-loop') return client.find(key).then(() => { for (;;); });
     return key === 'hang' ? new Promise(() => {}) : client.find(key);
   };
 };
@@ -163,6 +164,15 @@ describe("A plugin's Authenticator in a daemon", function () {
       assert.equal(await statusOf(1, 'lamp'), 503);
       await deployment.status(1, /its authenticator never returned, and was stopped/);
       assert.equal(await ring(), before);
+
+      // Only a restart of the node ends a loop in asynchronous code.
+      await deployment.stop(1);
+      deployment.start(1);
+      await deployment.ready(1);
+      assert.equal(await statusOf(1, 'lamp'), 200);
+      assert.equal(await statusOf(1, 'late-loop').catch(() => 503), 503);
+      await deployment.ready(1);
+      assert.equal(await statusOf(1, 'lamp'), 503);
     });
   });
 });
