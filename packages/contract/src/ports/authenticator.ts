@@ -1,6 +1,6 @@
 import { token } from './token.js';
 
-interface Request {
+interface EndUserRequest {
   readonly method?: string | undefined;
   readonly url?: string | undefined;
   /** The headers, by their names in lower case. */
@@ -23,7 +23,7 @@ type Verdict =
  * the rules of the option `authenticate` of `member.http`, but runs in the ring's thread, so it must not compute for
  * long.
  */
-export type Authenticator = (request: Request) => Verdict | Promise<Verdict>;
+export type Authenticator = (request: EndUserRequest) => Verdict | Promise<Verdict>;
 /** The token under which a plugin provides the function that authenticates the end users of a daemon. */
 export const Authenticator = token<Authenticator>('@coterie/Authenticator');
 

@@ -9,7 +9,6 @@ const SLICE_MS = 1;
 /** Calls the plugin's function for the questions of one server thread. */
 export class PluginAnswers {
   private readonly questions: Question[] = [];
-  private turn: NodeJS.Immediate | undefined;
 
   constructor(
     private readonly authenticator: GuardedAuthenticator,
@@ -17,15 +16,14 @@ export class PluginAnswers {
   ) {}
 
   ask(question: Question): void {
-    this.questions.push(question);
-    this.turn ??= setImmediate(() => this.answerSome());
+    if (this.questions.push(question) === 1) setImmediate(() => this.answerSome());
   }
 
   private answerSome(): void {
     const end = performance.now() + SLICE_MS;
     do void this.answerTo(this.questions.shift()!).then(this.send);
     while (this.questions.length > 0 && performance.now() < end);
-    this.turn = this.questions.length > 0 ? setImmediate(() => this.answerSome()) : undefined;
+    if (this.questions.length > 0) setImmediate(() => this.answerSome());
   }
 
   /** Never rejects, whatever the function returns or throws. */
@@ -37,7 +35,8 @@ export class PluginAnswers {
       return { id, error: fieldsOf(error) };
     }
     try {
-      return { id, user: toTypedJson(user instanceof Object ? { ...user } : user) };
+      // As on a member, the identity itself may be an instance of a class.
+      return { id, user: toTypedJson(user && typeof user === 'object' ? { ...user } : user) };
     } catch (error) {
       return { id, invalid: fieldsOf(error).message };
     }
