@@ -25,9 +25,9 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_FORBIDDEN: {
     meaning:
-      'The node refused the call for one of three reasons: an end user requested a command, query or event that the engine does not expose; a program with read-only access tried to act as a user; or a call hook rejected the call. Nothing has changed.',
+      'The node refused the call for one of four reasons: an end user requested a command, query or event that the engine does not expose; the guard of the engine refused the user; a program with read-only access tried to act as a user; or a call hook rejected the call. Nothing has changed, unless an earlier call with the same idempotency key has taken effect.',
     remedy:
-      'If every end user may use the command, query or event, add its name to "expose" in the engine\'s definition. If a hook rejected the call, the message gives the hook\'s reason.',
+      'If every end user may use the command, query or event, add its name to "expose" in the engine\'s definition. If the guard or a hook rejected the call, the message gives the reason.',
   },
   COTERIE_E_CALL_FULL: {
     meaning:

@@ -25,6 +25,6 @@ describe('The contexts of calls', () => {
       assert.deepEqual(sent, [attach]);
       waiting[0]!(CsError.OK);
       waiting[1]!(response);
-      assert.deepEqual(sent, [attach, hasHooks, ...expected]);
+      assert.deepEqual(sent, [attach, contexts, hasHooks, ...expected]);
     });
 });

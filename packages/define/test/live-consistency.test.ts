@@ -56,6 +56,7 @@ describe('The runs of a live query', () => {
     const timer = (expire: () => void): unknown => time.timer(() => (wakeUps++, expire()));
     watches = new Watches({ Timers: { timer } } as never, {
       isCurrent: () => isCurrent,
+      isAdmission: () => false,
       ask(_, linearizable, watcher) {
         asked.push(linearizable ? 'linearizable' : 'ordinary');
         run = watcher;

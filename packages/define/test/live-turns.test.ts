@@ -65,7 +65,11 @@ describe('The live queries on one connection', () => {
         last[watch] = latest = answer || latest;
       },
     };
-    watches = new Watches({ Timers: time } as never, { isCurrent: () => true, ask });
+    watches = new Watches({ Timers: time } as never, {
+      isCurrent: () => true,
+      isAdmission: () => false,
+      ask,
+    });
   });
 
   for (const [title, callOf, readsRepeats] of [

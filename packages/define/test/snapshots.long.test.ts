@@ -152,6 +152,7 @@ describe('a live query that runs in another thread', () => {
     const asked: Watcher[] = [];
     const watches = new Watches({ Timers: { timer } } as unknown as Ports, {
       isCurrent: () => true,
+      isAdmission: () => false,
       ask: (_line, _linearizable, watcher) => asked.push(watcher),
     });
     watches.set({ dispatch: () => true } as unknown as Client, { kind: 'begin', watch: 1, call: 'j["q"]' });

@@ -64,6 +64,11 @@ function fullProblemOf(error: unknown): Problem {
   const { code, message: detail, cause } = error as Error & { code?: string };
   const effect = mayHaveTakenEffect(error);
   const problem = { detail, mayHaveTakenEffect: effect };
+  // Only the refusal of a guard has a cause.
+  if (code === 'COTERIE_E_CALL_FORBIDDEN' && cause !== undefined) {
+    const data: Record<string, unknown> = { ...(cause as object) };
+    return { status: statusOf(data, 403), code, ...problem, data };
+  }
   if (LIMIT_STATUSES.has(code)) return { status: LIMIT_STATUSES.get(code)!, code: code!, ...problem };
   if (code === 'COTERIE_E_CALL_FAILED' || code === 'COTERIE_E_CALL_INVALID') {
     const data: Record<string, unknown> = { ...(cause as object | undefined) };
@@ -76,8 +81,8 @@ function fullProblemOf(error: unknown): Problem {
   return { status: effect ? 504 : 503, code: UNAVAILABLE, ...problem, suspect: true };
 }
 
-function statusOf({ statusCode, name }: Record<string, unknown>): number {
+function statusOf({ statusCode, name }: Record<string, unknown>, otherwise = 422): number {
   if (Number.isInteger(statusCode) && (statusCode as number) >= 400 && (statusCode as number) < 600)
     return statusCode as number;
-  return BUGS.includes(name) ? 500 : 422;
+  return BUGS.includes(name) ? 500 : otherwise;
 }

@@ -18,6 +18,8 @@ import { SharedClient } from './shared-client.js';
 const PING = '';
 /** Has the node try a call in a child process before it runs it. */
 const SUSPECT = '$suspect';
+/** Runs only the guard, for an end user who wants to listen to an event. */
+const LISTEN = '$listen';
 /** The command that ends a user's streams, and its event. */
 const END_STREAMS = '$endStreams';
 const PING_TIMEOUT_MS = 5000;
@@ -51,7 +53,7 @@ export class ServedEngine {
     this.pinged = {
       ...description,
       commands: [],
-      queries: [...description.queries, PING, SUSPECT],
+      queries: [...description.queries, PING, SUSPECT, LISTEN],
       events: [...description.events, END_STREAMS],
     };
     this.queries = new SharedClient(this.pinged, daemon, USER_WINDOWS.queries, { linearizable: true });
@@ -109,6 +111,16 @@ export class ServedEngine {
       () => false,
     );
     return queries.call(name, args, { ...options, linearizable: !hasPassed, stale: hasPassed });
+  }
+
+  /** Whether end users' listeners depend on a guard. Call {@link learnFilters} first. */
+  get isGuarded(): boolean {
+    return this.pinged.exposed?.guarded === true;
+  }
+
+  /** @throws unless the guard lets the end user listen to the event */
+  async admit(principal: Principal, event: string): Promise<void> {
+    await this.query(LISTEN, [event], callOptionsOf(principal));
   }
 
   /** The client for live queries and events. */

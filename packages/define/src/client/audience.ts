@@ -5,6 +5,8 @@ import type { Identity } from '../definition/identity.js';
 export interface Receiver {
   readonly auth: Identity;
   readonly filter: EventFilter;
+  /** The query `LISTEN` for this user and event, if the engine has a guard. */
+  readonly admission?: string | undefined;
 }
 
 type Index<T> = Map<string, Map<unknown, Set<T>>>;

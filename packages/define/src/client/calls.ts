@@ -69,8 +69,8 @@ export interface CallOptions<U = Identity> {
    */
   readonly trace?: TraceContext | (() => TraceContext | undefined) | undefined;
   /**
-   * The name of the operator on whose behalf a gateway makes the call, which is passed to hooks. The name consists
-   * of 1 to 100 printable ASCII characters and contains no spaces.
+   * The name of the operator on whose behalf a gateway makes the call, which is passed to hooks and commands. The name
+   * consists of 1 to 100 printable ASCII characters and contains no spaces.
    */
   readonly operator?: string | undefined;
 }

@@ -16,8 +16,8 @@ import { lazyObject, type Key } from './lazy-object.js';
 import { Subscriptions } from './subscriptions.js';
 import { filterOf } from '../definition/exposure.js';
 import { checkIdentity, type Identity } from '../definition/identity.js';
-import { isOperatorName } from '../wire/index.js';
-import { readValue } from '../wire/values.js';
+import { isOperatorName, LISTEN, withIdentity } from '../wire/index.js';
+import { readValue, writeValue } from '../wire/values.js';
 
 export type { CallOptions };
 
@@ -66,7 +66,8 @@ export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposabl
   withOptions(options: CallOptions<U>): this;
   /**
    * Calls `listener` for each future event with this name. Returns a function that removes the listener.
-   * @param onError receives the error if the listener is permanently refused. The listener is then removed.
+   * @param onError receives the error if the listener is permanently refused, for example by the guard. The listener is
+   * then removed.
    * @throws Error if the event is unknown or is not exposed to the end user, unless `onError` is given
    */
   on<K extends keyof E & string>(
@@ -115,7 +116,7 @@ export function clientOn<D extends EngineDescription>(
   const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked, callSites);
   subscriptions.changed = () => caller.subscribe();
   /** @throws TypeError or CoterieError unless the client may listen */
-  const receiverOf = (name: string, { auth }: ClientOptions): Receiver | undefined => {
+  const receiverOf = (name: string, { auth, identity }: ClientOptions): Receiver | undefined => {
     if (auth === undefined) {
       if (engine.events.includes(name)) return undefined;
       throw Object.assign(new TypeError(`${engine.name} has no event ${name}`), {
@@ -123,7 +124,8 @@ export function clientOn<D extends EngineDescription>(
       });
     }
     const filter = filterOf(engine.exposed, name);
-    if (filter !== undefined) return { auth, filter };
+    const admission = engine.exposed?.guarded && withIdentity(identity, writeValue([LISTEN, name]));
+    if (filter !== undefined) return { auth, filter, admission };
     const message = `the event ${name} of ${engine.name} is not exposed to users`;
     throw withEffect(new CoterieError('COTERIE_E_CALL_FORBIDDEN', message), false);
   };

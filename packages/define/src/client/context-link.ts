@@ -1,10 +1,10 @@
 import { type Codec, CsError, empty } from '@coterie/contract';
-import { CallContexts, RequestId } from '../wire/index.js';
+import { CallContexts, hasOperator, RequestId } from '../wire/index.js';
 import type { Link } from './host.js';
 
 /**
- * Sends the contexts of calls to a node that has call hooks, or whose ring has commit hooks. Before the first context
- * it asks the node whether there are any. A client without contexts never asks.
+ * Sends the contexts of calls to a node that has call hooks, and the operators of commands to any node. Before the first
+ * context it asks the node whether it has hooks. A client without contexts never asks.
  */
 export class ContextLink implements Link {
   private hasHooks: boolean | undefined;
@@ -16,7 +16,11 @@ export class ContextLink implements Link {
 
   /** @param contexts those of the calls in the request, if any has one */
   send<T>(id: number, codec: Codec<T>, value: T, contexts?: readonly string[]): void {
-    const hasContext = this.hasHooks !== false && contexts?.some(Boolean) === true;
+    const hasContext =
+      contexts !== undefined &&
+      (this.hasHooks === false
+        ? id === RequestId.calls && contexts.some(hasOperator)
+        : contexts.some(Boolean));
     if (hasContext && this.hasHooks === undefined && this.held === undefined) {
       this.held = [];
       this.negotiate();
@@ -48,6 +52,8 @@ export class ContextLink implements Link {
   private negotiate(): void {
     // Responses are matched by their order, and this one would overtake that of an attach.
     if (this.unanswered > 0) return;
+    // Without this announcement, the node would ask for the contexts of all calls in order to learn the operators.
+    this.link.send(RequestId.contexts, CallContexts, []);
     this.link.ask(RequestId.hasHooks, empty, undefined, (error) => {
       const { held = [] } = this;
       this.hasHooks = error === CsError.OK;

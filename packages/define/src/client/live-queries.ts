@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { LatestValue } from '@coterie/contract/portable';
+import type { Admission } from './admission.js';
 import { errorOf } from './calls.js';
 import type { ContextLink } from './context-link.js';
 import { readValue } from '../wire/values.js';
@@ -27,7 +28,7 @@ class Result {
   private parsed: { readonly value: unknown } | undefined;
 
   constructor(
-    line: string,
+    readonly line: string,
     private readonly text: string,
   ) {
     this.key = line.length > MAX_REMEMBERED_CHARS ? createHash('sha256').update(line).digest('hex') : line;
@@ -54,9 +55,19 @@ class Results extends LatestValue<unknown> {
   }
 }
 
+/** A live query, or the admission of an end user's listener. */
+interface Watcher {
+  readonly line: string;
+  readonly context: string;
+  /** Called before the query is sent to a node. */
+  began?(): void;
+  put(result: Result): void;
+  end(reason: Error): void;
+}
+
 /** The live queries of a client, which are restarted on each new connection. */
 export class LiveQueries {
-  private readonly all = new Map<number, Results>();
+  private readonly all = new Map<number, Watcher>();
   private last = 0;
   private link: ContextLink | undefined;
   /** What `REPEATED_ANSWER` stands for. */
@@ -80,17 +91,27 @@ export class LiveQueries {
     const abort = (): void => results.end(aborted());
     const results: Results = new Results(line, context, () => {
       signal?.removeEventListener('abort', abort);
-      this.all.delete(number);
-      this.send({ kind: 'end', watch: number });
-      if (this.all.size > 0) return;
-      this.latest = undefined;
-      this.changed();
+      this.remove(number);
     });
     signal?.addEventListener('abort', abort);
-    this.all.set(number, results);
-    this.begin(number, results);
-    if (this.all.size === 1) this.changed();
+    this.add(number, results);
     return results;
+  }
+
+  /**
+   * Passes the results of `LISTEN` on without delay, because their place among the events matters. Returns the function
+   * that ends the query.
+   */
+  follow(line: string, admission: Admission): () => void {
+    const number = ++this.last;
+    this.add(number, {
+      line,
+      context: '',
+      began: () => admission.restart(),
+      put: (result) => admission.receive(result.line),
+      end: (reason) => admission.refuse(reason),
+    });
+    return () => this.remove(number);
   }
 
   /** @param link undefined if the connection has ended */
@@ -100,8 +121,23 @@ export class LiveQueries {
     for (const [number, results] of this.all) this.begin(number, results);
   }
 
+  /** Ends the loops. An admission lasts as long as its listener. */
   end(reason: Error | undefined): void {
-    for (const results of this.all.values()) results.end(reason);
+    for (const results of this.all.values()) if (results instanceof Results) results.end(reason);
+  }
+
+  private add(number: number, watcher: Watcher): void {
+    this.all.set(number, watcher);
+    this.begin(number, watcher);
+    if (this.all.size === 1) this.changed();
+  }
+
+  private remove(number: number): void {
+    if (!this.all.delete(number)) return;
+    this.send({ kind: 'end', watch: number });
+    if (this.all.size > 0) return;
+    this.latest = undefined;
+    this.changed();
   }
 
   private receive({ watch, answer: line }: WatchResult): void {
@@ -115,8 +151,9 @@ export class LiveQueries {
     results?.put(this.latest!);
   }
 
-  private begin(watch: number, { line, context }: Results): void {
-    this.send({ kind: 'begin', watch, call: line, readsRepeats: true }, context);
+  private begin(watch: number, watcher: Watcher): void {
+    watcher.began?.();
+    this.send({ kind: 'begin', watch, call: watcher.line, readsRepeats: true }, watcher.context);
   }
 
   private send(request: WatchRequest, context = ''): void {

@@ -8,7 +8,7 @@ import { Reader } from '../workers/queries/control.js';
 import { NO_VALUE, queryName, type Evaluation, type Job } from '../handlers/query-job.js';
 import { QueryTallies, hasFailed } from '../handlers/call-tally.js';
 import { QueryRunner } from '../handlers/query-runner.js';
-import type { SharedLimits } from '../workers/queries/feed-protocol.js';
+import { sharedVersionOf, type SharedLimits } from '../workers/queries/feed-protocol.js';
 import { queryPools, type Pools } from '../workers/queries/query-pool.js';
 import { ThreadBudget } from '../workers/queries/thread-budget.js';
 import { ThreadLane, type LaneOwner } from '../workers/queries/thread-lane.js';
@@ -137,7 +137,7 @@ export class ProgramReads implements LocalReads {
     if (
       connection !== undefined &&
       !this.isClosed &&
-      subscription.node?.source.version === this.version.number
+      subscription.node?.source.version === sharedVersionOf(this.version)
     )
       this.attach(subscription, connection);
     else {

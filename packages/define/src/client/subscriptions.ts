@@ -1,10 +1,8 @@
 import { EventQueue } from '@coterie/contract/client';
+import { Admission, MAX_UNREAD_EVENTS } from './admission.js';
 import { Audience, type Receiver } from './audience.js';
 import { LiveQueries } from './live-queries.js';
 import { readValue } from '../wire/values.js';
-
-/** The maximum number of events that are buffered for a slow `for await` loop. */
-const MAX_UNREAD_EVENTS = 8192;
 
 type Listener = (payload: unknown) => void;
 
@@ -21,6 +19,8 @@ export class Subscriptions {
   changed: () => void = () => undefined;
   readonly live = new LiveQueries(() => this.changed());
   private readonly listeners = new Map<string, Audience<Subscription>>();
+  /** The listeners that depend on the guard, each with the function that stops asking it. */
+  private readonly guarded = new Map<Subscription, readonly [Admission, () => void]>();
   private readonly resyncs = new Set<() => void>();
   private readonly loops = new Map<EventQueue<unknown>, () => void>();
 
@@ -46,6 +46,14 @@ export class Subscriptions {
     const subscription = { receiver, listener, onError };
     if (!listeners.has(name)) listeners.set(name, new Audience());
     listeners.get(name)!.add(subscription);
+    if (receiver?.admission !== undefined) {
+      const admission = new Admission(
+        // The listener may remove itself while held events are released.
+        (payload) => void (this.guarded.has(subscription) && safely(listener, payload)),
+        (error) => this.refuse(name, subscription, error),
+      );
+      this.guarded.set(subscription, [admission, this.live.follow(receiver.admission, admission)]);
+    }
     this.changed();
     return () => this.remove(name, subscription);
   }
@@ -62,9 +70,13 @@ export class Subscriptions {
       this.loops.delete(queue);
     };
     const queue: EventQueue<unknown> = new EventQueue(MAX_UNREAD_EVENTS, { full: () => undefined, left });
+    const refused = (error: Error): void => {
+      queue.end(error);
+      left();
+    };
     this.loops.set(
       queue,
-      this.on(name, receiver, (payload) => queue.push(payload)),
+      this.on(name, receiver, (payload) => queue.push(payload), refused),
     );
     return queue;
   }
@@ -72,12 +84,14 @@ export class Subscriptions {
   receive(text: string): void {
     for (const line of text.split('\n')) {
       const [name, payload] = readValue(line) as [string, unknown];
-      for (const { listener } of this.listeners.get(name)?.receiversOf(payload) ?? [])
-        safely(listener, payload);
+      for (const subscription of this.listeners.get(name)?.receiversOf(payload) ?? [])
+        if (subscription.receiver?.admission === undefined) safely(subscription.listener, payload);
+        else this.guarded.get(subscription)?.[0].offer(payload);
     }
   }
 
   resync(): void {
+    for (const [admission] of this.guarded.values()) admission.dropHeld();
     for (const listener of [...this.resyncs]) safely(listener, undefined);
   }
 
@@ -98,15 +112,18 @@ export class Subscriptions {
   /** Removes the listeners that have `onError`. The others stay, for a later connection. */
   private refuseListeners(reason: Error): void {
     for (const [name, { all }] of this.listeners)
-      for (const subscription of all.keys()) {
-        const { onError } = subscription;
-        if (onError === undefined) continue;
-        this.remove(name, subscription);
-        queueMicrotask(() => onError(reason));
-      }
+      for (const subscription of all.keys())
+        if (subscription.onError !== undefined) this.refuse(name, subscription, reason);
+  }
+
+  private refuse(name: string, subscription: Subscription, reason: Error): void {
+    this.remove(name, subscription);
+    queueMicrotask(() => subscription.onError?.(reason));
   }
 
   private remove(name: string, subscription: Subscription): void {
+    this.guarded.get(subscription)?.[1]();
+    this.guarded.delete(subscription);
     const audience = this.listeners.get(name);
     audience?.delete(subscription);
     if (audience?.all.size === 0) this.listeners.delete(name);

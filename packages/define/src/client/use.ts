@@ -18,6 +18,7 @@ import {
 import { checkArgument, wrongArgument } from '@coterie/contract/portable';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { addressOf, versionsOf } from '../definition/identify.js';
+import { receivedExposure } from '../definition/exposure.js';
 import type { EngineDescription } from '../definition/spec.js';
 import { CLIENT_HOSTS, type ClientHost, type Link } from './host.js';
 import { Loopback } from './loopback.js';
@@ -62,7 +63,13 @@ export async function describeEngine(
 ): Promise<EngineDescription> {
   const connection = await connectTo(engine, daemon);
   try {
-    return (await connection.call(RequestId.describe, empty, undefined, JsonResponse)) as EngineDescription;
+    const sent = (await connection.call(
+      RequestId.describe,
+      empty,
+      undefined,
+      JsonResponse,
+    )) as EngineDescription;
+    return sent.exposed === undefined ? sent : { ...sent, exposed: receivedExposure(sent.exposed) };
   } finally {
     await connection.close();
   }

@@ -10,18 +10,28 @@ export type EventFilter = true | Readonly<Record<string, string>>;
 export interface Exposure {
   readonly calls: readonly string[];
   readonly events: Readonly<Record<string, EventFilter>>;
+  /** Set if the engine has a guard. A client then asks its node before it passes events to an end user. */
+  readonly guarded?: true;
 }
+
+/** An {@link Exposure} in a node's description of its engine. */
+export type SentExposure = Exposure & { readonly guardedEvents?: Exposure['events'] };
 
 /** Checks the key `expose` of a definition. @param demand throws unless the condition holds */
 export function exposureOf(
-  given: Partial<Exposure>,
+  given: Partial<Exposure> & { readonly guard?: unknown },
   offered: { readonly calls: object; readonly events: object },
   demand: (holds: boolean, otherwise: string) => void,
 ): Exposure {
-  const { calls = [], events = {} } = given;
+  const { calls = [], events = {}, guard } = given;
   demand(
-    isRecord(given) && Object.keys(given).every((key) => /^(auth|calls|events)$/.test(key)),
-    '"expose" is an object with auth, calls and events',
+    isRecord(given) && Object.keys(given).every((key) => /^(auth|calls|events|guard)$/.test(key)),
+    '"expose" is an object with auth, calls, events and guard',
+  );
+  // `guard: undefined` is refused, because a failed import must not open the engine to everybody.
+  demand(
+    !('guard' in given) || (typeof guard === 'function' && !(Symbol.toStringTag in guard)),
+    '"expose.guard" must be a synchronous function',
   );
   demand(Array.isArray(calls), '"expose.calls" is a list of names');
   for (const name of calls)
@@ -35,7 +45,19 @@ export function exposureOf(
       `the filter of ${name} is true, or pairs fields of the payload and the identity: { owner: 'id' }`,
     );
   }
-  return { calls: [...calls], events };
+  return { calls: [...calls], events, ...(guard !== undefined && { guarded: true }) };
+}
+
+/**
+ * A client or gateway of 0.1.11 would pass events to end users without asking the guard. It therefore must not find any
+ * exposed events in the description of a guarded engine.
+ */
+export function sentExposure(exposure: Exposure): SentExposure {
+  return exposure.guarded ? { ...exposure, events: {}, guardedEvents: exposure.events } : exposure;
+}
+
+export function receivedExposure({ guardedEvents, ...exposure }: SentExposure): Exposure {
+  return { ...exposure, events: guardedEvents ?? exposure.events };
 }
 
 /** Returns undefined if the event is not exposed to end users. */

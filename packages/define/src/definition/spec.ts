@@ -174,6 +174,15 @@ export interface AuthContext<U = Identity> {
   readonly auth?: U | undefined;
 }
 
+interface OperatorContext {
+  /**
+   * The name of the token with which the command was called over HTTP, or the option `operator` of a program's client.
+   * Undefined for an end user's own request, a timer and an action. A table or an injected object with this name takes
+   * its place.
+   */
+  readonly operator?: string | undefined;
+}
+
 /** The context that a query of an engine with tables receives as its first argument. `B` is the type of the tables. */
 export type ReadContext<B, T = unknown, U = Identity> = ReadonlyTablesOf<B> &
   Omit<AuthContext<U>, keyof B> &
@@ -190,7 +199,7 @@ export type TransactionContext<
   T = unknown,
   U = Identity,
 > = TablesOf<B> &
-  Omit<AuthContext<U>, keyof B> &
+  Omit<AuthContext<U> & OperatorContext, keyof B> &
   Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after' | 'cancel'> & {
     /**
      * Cancels a timer, or prevents further attempts of a job. If `abort` is true, the signal of a running attempt is
@@ -277,16 +286,22 @@ interface OptionsOf<Calls> {
   }): Calls;
 }
 
+/** What an end user is about to do. `expose.guard` receives it as its second argument. */
+export type GuardedCall<Commands = string, Queries = string, Events = string> =
+  | { readonly kind: 'command'; readonly name: Commands }
+  | { readonly kind: 'query'; readonly name: Queries }
+  | { readonly kind: 'event'; readonly name: Events };
+
 /**
  * Lists the calls and events that end users may use. `Names` contains the names of the engine's commands and queries,
- * and `E` is the type of its events.
+ * and `E` is the type of its events. `Context` and `Call` are the types of the guard's arguments.
  */
-export interface ExposeSpec<U, Names, E> {
+export interface ExposeSpec<U, Names, E, Context = unknown, Call = GuardedCall> {
   /** Declares the type of `auth` in the handlers' context, for example `identity<Customer>()`. */
   readonly auth?: IdentityType<U>;
   /**
-   * The commands and queries that every end user may call. Their handlers must check `auth` to decide what the user is
-   * allowed to do.
+   * The commands and queries that end users may call. The guard or the handlers must check `auth` to decide what a user
+   * is allowed to do.
    */
   readonly calls?: NoInfer<readonly Names[]>;
   /**
@@ -297,6 +312,14 @@ export interface ExposeSpec<U, Names, E> {
   readonly events?: NoInfer<{
     readonly [K in keyof E]?: true | { readonly [F in keyof PayloadOf<E[K]>]?: keyof U & string };
   }>;
+  /**
+   * Runs before each command, query, live query and subscription of an end user, and refuses it by throwing. It can read
+   * the tables, and cannot write. If it returns a value, the call fails. A live query or subscription ends as soon as a
+   * write makes the guard refuse it.
+   */
+  readonly guard?: NoInfer<
+    (context: Context & { readonly auth: U }, call: Call) => void | { 'a guard refuses by throwing': never }
+  >;
 }
 
 /**
@@ -340,7 +363,7 @@ export interface TablesSpec<
     NoInfer<Synchronous<P, Any>> &
     Readonly<Record<N, unknown>> &
     Handlers<
-      NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U> & Injected<I>>
+      NoInfer<Injected<I> & TransactionContext<B, Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U>>
     >;
   /**
    * Async functions that may perform I/O. A command schedules an action with `after`. The action starts on one node
@@ -376,7 +399,8 @@ export interface TablesSpec<
     Readonly<Record<Commands, unknown>> &
     Handlers<
       NoInfer<
-        TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U> & Injected<I>
+        // The injected objects come first, so that the methods of one named `operator` win over those of a string.
+        Injected<I> & TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U>
       >
     >;
   /**
@@ -384,7 +408,13 @@ export interface TablesSpec<
    */
   readonly queries?: Q & NoInfer<Synchronous<Q, Any>> & Readonly<Record<Queries, unknown>>;
   /** The calls and events that end users may use. Default: none. */
-  readonly expose?: ExposeSpec<U, Commands | Queries, E>;
+  readonly expose?: ExposeSpec<
+    U,
+    Commands | Queries,
+    E,
+    ReadContext<B, Widened<Omit<T, Secret>>, U> & Injected<I>,
+    GuardedCall<Commands, Queries, keyof E>
+  >;
   /**
    * Maps the name of a command or query to a schema for its result. The schema appears in the OpenAPI document, and a
    * call fails if its result does not match the schema. End users receive only the fields that the schema declares.
@@ -396,8 +426,8 @@ export interface TablesSpec<
    */
   readonly gone?: NoInfer<
     (
-      context: TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U> &
-        Injected<I>,
+      context: Injected<I> &
+        TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U>,
     ) => void
   >;
   /**

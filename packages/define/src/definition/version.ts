@@ -1,11 +1,19 @@
 import { invalidArgument } from '@coterie/contract/portable';
 import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './action.js';
 import { scheduleOf, type Schedule } from './cron.js';
-import type { ArgumentSchema, EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './spec.js';
+import type {
+  ArgumentSchema,
+  EngineSpec,
+  EventTypes,
+  GuardedCall,
+  Handlers,
+  SettingValues,
+  Tokens,
+} from './spec.js';
 import { schemasOf, type TableSchema } from './table-schema.js';
 import type { TableTypes } from './table.js';
 import { exposureOf, type Exposure } from './exposure.js';
-import { DROP_ACTION, MIGRATE, RETRY_ACTION } from '../wire/index.js';
+import { DROP_ACTION, LISTEN, MIGRATE, RETRY_ACTION } from '../wire/index.js';
 import { argumentCheck, type ArgumentCheck, resultCheck, type ResultCheck } from './schemas.js';
 
 /** An `EngineSpec` or a `TablesSpec` without its types. */
@@ -20,7 +28,7 @@ export interface Spec extends Omit<Untyped, 'gone' | 'durable'> {
   readonly maxAttempts?: Readonly<Record<string, number>>;
   readonly maxBytes?: number;
   readonly queryTimeout?: Readonly<Record<string, number>>;
-  readonly expose?: Partial<Exposure>;
+  readonly expose?: Partial<Exposure> & { readonly guard?: (context: object, call: GuardedCall) => unknown };
   readonly returns?: Readonly<Record<string, ArgumentSchema>>;
 }
 type Untyped = EngineSpec<
@@ -247,6 +255,10 @@ export function versionOf(
   }
   const exposed =
     spec.expose && exposureOf(spec.expose, { calls: offered, events: spec.events ?? {} }, demand);
+  demand(
+    !exposed?.guarded || !Object.hasOwn(offered, LISTEN),
+    `with a guard, the name ${LISTEN} is reserved`,
+  );
   return {
     number,
     spec,

@@ -23,6 +23,11 @@ export class EndUser {
     return this.#mayMatter;
   }
 
+  /** Returns the same user for the guard, which runs for every user, and so may read the identity of a shared call. */
+  forGuard(): EndUser {
+    return new EndUser(this.#identity);
+  }
+
   /** Called when the call reaches code that can know its user from elsewhere. */
   mayBeKnown(): void {
     this.#mayMatter = true;

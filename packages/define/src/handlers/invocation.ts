@@ -5,6 +5,8 @@ import { InvalidCallError, LimitError } from '../wire/limit-error.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { addTimer } from '../storage/timer-queue.js';
 import { MAX_GIVE_UP_BYTES } from '../definition/action.js';
+import { filterOf } from '../definition/exposure.js';
+import type { GuardedCall } from '../definition/spec.js';
 import { isIdentity, type Identity } from '../definition/identity.js';
 import { EndUser } from './end-user.js';
 import { readValue, writeValue } from '../wire/values.js';
@@ -14,6 +16,7 @@ import {
   failure,
   hasIdentity,
   identityIn,
+  LISTEN,
   success,
   withoutIdentity,
   type Failure,
@@ -37,7 +40,23 @@ export interface HandlerEnvironment {
   threw(where: string, error: unknown, answered: boolean): void;
 }
 
+/** The handler of `LISTEN`, which leaves everything to the guard. */
+const NO_HANDLER: Handler = {
+  run: () => undefined,
+  check: undefined,
+  checkResult: undefined,
+  internal: false,
+};
+
+/** Wraps what a guard has thrown on purpose. */
+export class GuardRefusal extends Error {
+  constructor(cause: unknown) {
+    super(`the guard has refused the call: ${describe(cause).message}`, { cause });
+  }
+}
+
 export interface Invocation {
+  readonly kind: GuardedCall['kind'];
   readonly name: string;
   readonly handler: Handler;
   readonly args: unknown[];
@@ -71,6 +90,12 @@ export function resolve(
     return invalid('the call cannot be read, or is beyond the limits');
   }
   const title = (): string => `${version.spec.name}.${typeof name === 'string' ? name : '?'}`;
+  if (auth !== undefined && kind === 'query' && name === LISTEN && !version.queries.has(name)) {
+    const [event] = args;
+    return typeof event === 'string' && filterOf(version.exposed, event) !== undefined
+      ? { kind: 'event', name: event, handler: NO_HANDLER, args: [], user: new EndUser(auth) }
+      : forbidden(`this event of ${version.spec.name} is not exposed to users`);
+  }
   if (auth !== undefined && version.exposed?.calls.includes(name) !== true)
     return forbidden(`${title()} is not exposed to users`);
   try {
@@ -83,7 +108,13 @@ export function resolve(
     const purpose = validation === 'replica' ? validation : auth && 'user';
     if (validation !== 'none' && handler.check !== undefined)
       args = handler.check(args, validation === 'lossless', purpose);
-    return { name, handler, args, user: auth && new EndUser(auth) };
+    return {
+      kind: kind === 'query' ? kind : 'command',
+      name,
+      handler,
+      args,
+      user: auth && new EndUser(auth),
+    };
   } catch (error) {
     return invalid(`${title()}: ${describe(error).message}`);
   }
@@ -205,13 +236,20 @@ export function forbidden(message: string): string {
 
 /** The answer for what a handler has thrown. */
 export function failed(error: unknown, rolledBack: boolean): string {
-  const data = attempt(() => dataOf(error));
+  const thrown = error instanceof GuardRefusal ? error.cause : error;
+  const data = attempt(() => dataOf(thrown));
   return failure({
-    kind: error instanceof LimitError ? error.kind : error instanceof InvalidCallError ? 'INVALID' : 'FAILED',
-    ...describe(error),
+    kind: kindOf(error),
+    ...describe(thrown),
     ...(data && { data }),
     ...(rolledBack && { rolledBack }),
   });
+}
+
+function kindOf(error: unknown): Failure['kind'] {
+  if (error instanceof LimitError) return error.kind;
+  if (error instanceof GuardRefusal) return 'FORBIDDEN';
+  return error instanceof InvalidCallError ? 'INVALID' : 'FAILED';
 }
 
 export function unusable(message: string): CoterieError {

@@ -1,4 +1,5 @@
-import type { SettingValues } from '../definition/spec.js';
+import type { GuardedCall, SettingValues } from '../definition/spec.js';
+import { EndUser } from './end-user.js';
 import { authOf, failed, resolve } from './invocation.js';
 import type { QueryEnvironment } from './remote-environment.js';
 import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from './read-set.js';
@@ -10,7 +11,7 @@ import { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
 import { writeOwnAnswer } from '../wire/dated-json.js';
-import { isSuccess, success, withoutIdentity } from '../wire/index.js';
+import { hasIdentity, isSuccess, success, withoutIdentity } from '../wire/index.js';
 import { checkValue, writeQuickly } from '../wire/values.js';
 import type { Version } from '../definition/version.js';
 import {
@@ -22,6 +23,14 @@ import {
   type ReadView,
 } from './query-job.js';
 import { ALL_KEYS, UnsafeKeyGuard } from './unsafe-keys.js';
+
+/** A successful run of an end user's live query that holds for every user whom the guard admits. */
+interface CommonRun {
+  readonly call: GuardedCall;
+  readonly answer: string;
+  /** Its intervals lack the reads of the guard. */
+  readonly evaluation: Evaluation;
+}
 
 /** Runs queries as read-only transactions on snapshots, in any thread. It sets no time limit. */
 export class QueryRunner {
@@ -36,8 +45,8 @@ export class QueryRunner {
   private unsafeKeys = '';
   /** Undefined until a query needs the keys. */
   private sortedUnsafeKeys: string[] | undefined;
-  /** By their calls, the successful runs of end users' live queries on this view that hold for every user. */
-  private readonly common = new Map<string, Evaluation>();
+  /** The common runs on this view, by their lines without the identity. */
+  private readonly common = new Map<string, CommonRun>();
 
   /** @param environment its `injected` may lack objects. A query that asks for one of them has no outcome. */
   constructor(
@@ -73,43 +82,59 @@ export class QueryRunner {
     this.stamp = stamp;
   }
 
-  /** Returns the evaluation of a run for another end user, if that answers this query too. */
-  shared(line: string, mode: ReadMode): Evaluation | undefined {
-    if (mode !== 'watched' || this.common.size === 0) return undefined;
-    const evaluation = this.common.get(withoutIdentity(line));
-    // A program receives the result without the filter of `returns`, and a malformed identity is refused.
-    return evaluation && authOf(line) && evaluation;
+  /** What {@link evaluate} would have to run. A run for another end user may make the handler unnecessary. */
+  workFor(line: string, mode: ReadMode): 'handler' | 'guard' | 'none' {
+    if (this.commonRun(line, mode) === undefined) return 'handler';
+    return this.runtime.version.exposed!.guarded ? 'guard' : 'none';
   }
 
   /** @param before throws to fail the query */
   evaluate(line: string, mode: ReadMode, before?: () => void): Evaluation {
     const { runtime } = this;
-    const isGuarded = mode === 'plain' || mode === 'own';
-    if (isGuarded && this.unsafeKeys === ALL_KEYS) return MUST_WAIT;
-    const guard = isGuarded ? this.guard() : undefined;
+    const candidate = this.commonRun(line, mode);
+    // A malformed identity is refused below.
+    const auth = candidate && authOf(line);
+    const common = auth && candidate;
+    const hasGuard = runtime.version.exposed?.guarded === true;
+    if (common !== undefined && !hasGuard) return common.evaluation;
+    const stopsAtUnsafe = mode === 'plain' || mode === 'own';
+    if (stopsAtUnsafe && this.unsafeKeys === ALL_KEYS) return MUST_WAIT;
+    const unsafe = stopsAtUnsafe ? this.unsafe() : undefined;
     const read = mode === 'watched' ? new ReadSet(this.snapshot) : undefined;
-    const transaction = this.begin(guard ?? read ?? this.snapshot);
+    const transaction = this.begin(unsafe ?? read ?? this.snapshot);
+    const readByGuard = read && hasGuard ? new ReadSet(this.snapshot) : undefined;
+    transaction.baseOfGuard = readByGuard;
+    let call: GuardedCall | undefined;
     let answer: string;
     try {
       before?.();
-      const invocation = resolve(line, runtime.version, 'query', 'lossless');
-      const write = mode === 'own' ? writeOwnAnswer : writeQuickly;
-      answer = typeof invocation === 'string' ? invocation : success(write(runtime.result(invocation)));
+      if (common === undefined) {
+        const invocation = resolve(line, runtime.version, 'query', 'lossless');
+        const write = mode === 'own' ? writeOwnAnswer : writeQuickly;
+        if (typeof invocation !== 'string') call = invocation;
+        answer = typeof invocation === 'string' ? invocation : success(write(runtime.result(invocation)));
+      } else {
+        runtime.admit(new EndUser(auth!), common.call);
+        answer = common.answer;
+      }
     } catch (error) {
-      if (transaction.blocked === undefined && !this.needsNode && guard?.hasRefused !== true)
+      if (transaction.blocked === undefined && !this.needsNode && unsafe?.hasRefused !== true)
         runtime.environment.threw(`query ${queryName(line)}`, error, !isConcealedBug(line, error));
       answer = failed(errorForCaller(line, error), true);
     }
     this.end();
     if (this.needsNode) return { outcome: undefined };
-    if (guard?.hasRefused === true) return MUST_WAIT;
+    if (unsafe?.hasRefused === true) return MUST_WAIT;
     if (transaction.blocked !== undefined) return { outcome: { kind: 'waitsForIndex' } };
     const outcome = { kind: 'answered', answer } as const;
     if (read === undefined) return { outcome };
-    const intervals = cover(read.intervals, MAX_INTERVALS_OF_A_WATCH);
-    if (transaction.user?.mayMatter === false && isSuccess(answer))
-      this.common.set(withoutIdentity(line), { outcome, intervals, isShared: true });
-    return { outcome, intervals };
+    const own = common?.evaluation.intervals ?? cover(read.intervals, MAX_INTERVALS_OF_A_WATCH);
+    if (call !== undefined && transaction.user?.mayMatter === false && isSuccess(answer)) {
+      const evaluation = { outcome, intervals: own, isShared: true } as const;
+      this.common.set(withoutIdentity(line), { call, answer, evaluation });
+    }
+    const intervals = readByGuard ? cover([...own, ...readByGuard.intervals], MAX_INTERVALS_OF_A_WATCH) : own;
+    return { outcome, intervals, ...(answer === common?.answer && { isShared: true }) };
   }
 
   /**
@@ -119,14 +144,14 @@ export class QueryRunner {
   resultOf(line: string): unknown {
     const { runtime } = this;
     if (this.unsafeKeys === ALL_KEYS) return NO_VALUE;
-    const guard = this.guard();
-    const transaction = this.begin(guard ?? this.snapshot);
+    const unsafe = this.unsafe();
+    const transaction = this.begin(unsafe ?? this.snapshot);
     try {
       const invocation = resolve(line, runtime.version, 'query', 'lossless');
       if (typeof invocation === 'string') return NO_VALUE;
       const value = runtime.result(invocation);
       checkValue(value);
-      const isValid = transaction.blocked === undefined && !this.needsNode && guard?.hasRefused !== true;
+      const isValid = transaction.blocked === undefined && !this.needsNode && unsafe?.hasRefused !== true;
       return isValid ? value : NO_VALUE;
     } catch {
       return NO_VALUE;
@@ -135,7 +160,13 @@ export class QueryRunner {
     }
   }
 
-  private guard(): UnsafeKeyGuard | undefined {
+  private commonRun(line: string, mode: ReadMode): CommonRun | undefined {
+    // A program receives the result without the filter of `returns`.
+    const mayShare = mode === 'watched' && this.common.size > 0 && hasIdentity(line);
+    return mayShare ? this.common.get(withoutIdentity(line)) : undefined;
+  }
+
+  private unsafe(): UnsafeKeyGuard | undefined {
     if (this.unsafeKeys === '') return undefined;
     this.sortedUnsafeKeys ??= this.unsafeKeys.slice(0, -1).split('\n').sort();
     return new UnsafeKeyGuard(this.snapshot, this.sortedUnsafeKeys);

@@ -2,12 +2,14 @@ import { attempt, Logger } from '@coterie/contract';
 import { claimingStrayErrors } from '@coterie/contract/host';
 import type { TimeLimit } from './time-limit/port.js';
 import { RealTimeLimit } from './time-limit/time-limit.js';
-import type { SettingValues } from '../definition/spec.js';
+import type { GuardedCall, SettingValues } from '../definition/spec.js';
 import { effectsContext, invoke, succeeded, type Invocation, type HandlerEnvironment } from './invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';
 import type { Version } from '../definition/version.js';
 import { type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
+import type { EndUser } from './end-user.js';
+import { runGuard } from './guard.js';
 import { withoutSecrets } from './guarded-settings.js';
 import { HeldLog } from './held-log.js';
 import type { Templates } from './ownership.js';
@@ -56,10 +58,15 @@ export class Runtime {
       return this.transaction;
     };
     const writing = (): Transaction => {
-      if (running().caller === undefined) throw new TypeError('a query cannot use timers or emit events');
+      if (running().caller === undefined)
+        throw new TypeError(`${running().reader} cannot use timers or emit events`);
       return running();
     };
     const own = {
+      // A table or an injected object with this name replaces it.
+      get operator() {
+        return running().operator;
+      },
       ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
       ...effectsContext(version, environment, writing),
       get settings() {
@@ -150,8 +157,27 @@ export class Runtime {
     return succeeded(this.result(invocation));
   }
 
+  /**
+   * Runs the guard, if there is one, before the running transaction has written anything.
+   * @throws unless the user may make the call
+   */
+  admit(user: EndUser, { kind, name }: GuardedCall): void {
+    const guard = this.version.spec.expose?.guard;
+    if (guard === undefined) return;
+    const transaction = this.transaction!;
+    const own = (this.transaction = transaction.forGuard(user.forGuard()));
+    try {
+      runGuard(guard, this.newContext(), { kind, name });
+    } finally {
+      this.transaction = transaction;
+      // A guard that has caught this error has decided without the data.
+      if (own.blocked !== undefined) transaction.block(own.blocked);
+    }
+  }
+
   /** Like {@link answer}, without serialising. */
   result(invocation: Invocation): unknown {
+    if (invocation.user !== undefined) this.admit(invocation.user, invocation);
     this.transaction!.user = invocation.user;
     this.transaction!.args = invocation.args;
     const value = invoke(invocation, this.newContext());

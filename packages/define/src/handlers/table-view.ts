@@ -109,7 +109,7 @@ export class TableView {
 
   get #writable(): OpenTable {
     if (this.#running().caller === undefined)
-      throw new TypeError(`a query cannot write to ${this.#schema.name}`);
+      throw new TypeError(`${this.#running().reader} cannot write to ${this.#schema.name}`);
     return this.#table;
   }
 

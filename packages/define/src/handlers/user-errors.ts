@@ -32,6 +32,12 @@ export function isConcealedBug(line: string, error: unknown): boolean {
   return hasIdentity(line) && error instanceof Error && !(error instanceof LimitError) && isBug(error);
 }
 
+/** Whether the author's code has thrown this on purpose. */
+export function isDeliberate(error: unknown): boolean {
+  if (!(error instanceof Error)) return true;
+  return !(error instanceof LimitError || error instanceof TemporaryError || isBug(error));
+}
+
 /** Errors of Node.js and of the operating system count as bugs too. */
 function isBug(error: Error & { code?: unknown }): boolean {
   return (

@@ -8,6 +8,7 @@ import {
   decodeAnswer,
   decodeContext,
   failure,
+  LISTEN,
   NO_OP_CALL,
   PING,
   SUSPECT,
@@ -69,9 +70,7 @@ export class MonitoredCalls {
   query(number: number, line: string): string | undefined {
     const [context] = this.contexts.splice(0);
     const read = readCall(line);
-    // These belong to the protocol, and run no handler.
-    if ((read.method === PING || read.method === SUSPECT) && !this.engine.queries.includes(read.method))
-      return this.monitor.outage && unavailable(this.monitor.outage);
+    if (this.isOfProtocol(read.method)) return this.monitor.outage && unavailable(this.monitor.outage);
     const call = this.begin(this.queries, number, line, context, read);
     if (call?.refusal === undefined) return undefined;
     this.queries.delete(number);
@@ -89,7 +88,10 @@ export class MonitoredCalls {
 
   /** Returns the answer if the live query is refused. */
   watch(line: string): string | undefined {
-    const call = this.show(line, this.contexts.splice(0)[0]);
+    const [context] = this.contexts.splice(0);
+    const read = readCall(line);
+    if (read.method === LISTEN && this.isOfProtocol(LISTEN)) return undefined;
+    const call = this.show(line, context, read);
     if (call?.refusal !== undefined) return refuse(call);
     call?.end('sent');
     return undefined;
@@ -100,6 +102,11 @@ export class MonitoredCalls {
       for (const { call } of pending.values()) call.end('unknown');
       pending.clear();
     }
+  }
+
+  /** Whether a query belongs to the protocol, and runs no handler. */
+  private isOfProtocol(name: string): boolean {
+    return (name === PING || name === SUSPECT || name === LISTEN) && !this.engine.queries.includes(name);
   }
 
   private begin(

@@ -3,8 +3,8 @@ import { inSlots, slots } from './layout.js';
 import { callsIn } from './lines.js';
 
 /*
- * What call hooks learn about a call beyond its line. It goes only to the caller's node, as one line: the operator, the
- * traceparent and the tracestate, with tabs between them.
+ * What call hooks learn about a call beyond its line. A command learns the operator too. The context goes only to the
+ * caller's node, as one line: the operator, the traceparent and the tracestate, with tabs between them.
  */
 
 /** A later version of W3C Trace Context may append fields. */
@@ -28,6 +28,10 @@ export function isOperatorName(name: unknown): name is string {
 export function encodeContext(operator = '', given: TraceContext | undefined): string {
   const trace = validTrace(given?.traceparent, given?.tracestate);
   return trace === undefined ? operator : `${operator}\t${trace.traceparent}\t${trace.tracestate ?? ''}`;
+}
+
+export function hasOperator(context: string): boolean {
+  return context !== '' && context[0] !== '\t';
 }
 
 export function decodeContext(line: string): Pick<EngineCall, 'operator' | 'trace'> {

@@ -46,6 +46,9 @@ export function subscribe(
     if ('event' in topic && auth !== undefined) await engine.learnFilters();
     if (releases.length === 0) return;
     if ('query' in topic) return watch(engine, principal, topic, sink, releases);
+    const isGuarded = auth !== undefined && engine.isGuarded;
+    // The node follows the guard's answer as it does a live query.
+    if (isGuarded) releases.push(usage.take('watchChars', auth.id, toTypedJson(auth).length));
     const client = engine.subscriber(principal);
     releases.push(
       client.on(topic.event, (payload) => sink.event(payload), failed),
@@ -54,8 +57,8 @@ export function subscribe(
         auth === undefined ? sink.resync() : failed(new Refusal(503, 'events were missed')),
       ),
     );
-    // After the ping the node knows of the listener.
-    await engine.ping();
+    // After the ping the node knows of the listener. A refused user must not be told that the listener is ready.
+    await Promise.all([engine.ping(), isGuarded && engine.admit(principal, topic.event)]);
     if (releases.length > 0) sink.ready();
   };
   try {

@@ -5,7 +5,7 @@ import { WATCHES } from '../limits/refusals.js';
 import type { Ports } from '../ports.js';
 import type { Watcher } from '../queries.js';
 import { detached } from '../../storage/page.js';
-import { isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
+import { Admitted, isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
 import { Outlet, type Recipient } from './outlet.js';
 import { cover, isCovered, type KeyInterval } from '../../handlers/read-set.js';
@@ -34,6 +34,8 @@ interface Subscriber extends Recipient {
 /** All equal live queries of this node. */
 interface Watch {
   readonly line: string;
+  /** Whether the results tell clients when they may pass events to an end user. */
+  readonly isAdmission: boolean;
   /** Whoever has gone without a result for the longest time comes first. */
   readonly subscribers: Set<Subscriber>;
   reads: IntervalNode<Watch>[];
@@ -57,6 +59,8 @@ interface Change {
 export interface WatchSource {
   /** Whether this node can answer queries now. */
   isCurrent(): boolean;
+  /** Whether this is the query `LISTEN`. */
+  isAdmission(call: string): boolean;
   /** Runs a query. */
   ask(call: string, linearizable: boolean, watcher: Watcher): void;
 }
@@ -112,6 +116,7 @@ export class Watches {
     }
     const watch = this.byLine.get(line) ?? {
       line,
+      isAdmission: this.source.isAdmission(line),
       subscribers: new Set(),
       reads: [],
       isAwaited: true,
@@ -171,8 +176,20 @@ export class Watches {
     this.track(watch, []);
     if (watch.phase === 'running') watch.phase = 'stale';
     if (watch.phase !== 'idle') return;
+    if (watch.isAdmission && !this.dirty.has(watch)) this.suspend(watch);
     this.dirty.add(watch);
     if (!this.turn.running) this.turn.start(0);
+  }
+
+  /** The notice has to precede the events of the write that may have banned the user, so it cannot wait for a turn. */
+  private suspend({ subscribers }: Watch): void {
+    const digest = this.digestOf(Admitted.unknown);
+    for (const subscriber of subscribers) {
+      // Before the first result, the client holds the events anyway.
+      if (subscriber.digest === undefined || subscriber.digest === digest) continue;
+      subscriber.digest = digest;
+      subscriber.outlet.sendResult(subscriber, Admitted.unknown, digest);
+    }
   }
 
   private run(): void {
@@ -219,7 +236,8 @@ export class Watches {
     this.seen.delete(watch);
     if (phase === 'ended') return;
     watch.phase = 'idle';
-    const answer = outcome.kind === 'answered' ? outcome.answer : undefined;
+    let answer = outcome.kind === 'answered' ? outcome.answer : undefined;
+    if (watch.isAdmission && phase === 'stale' && answer === Admitted.yes) answer = Admitted.partly;
     for (const subscriber of served) {
       if (!subscribers.has(subscriber)) continue;
       if (answer !== undefined) this.deliver(subscriber, answer);

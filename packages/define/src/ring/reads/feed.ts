@@ -4,7 +4,7 @@ import type { PagedStore } from '../../storage/paged-store.js';
 import type { Hold } from '../../storage/memory/versions.js';
 import type { Version } from '../../definition/version.js';
 import { Control, LAYOUT, type Published } from '../../workers/queries/control.js';
-import type { FeedNote } from '../../workers/queries/feed-protocol.js';
+import { sharedVersionOf, type FeedNote } from '../../workers/queries/feed-protocol.js';
 import type { Report } from '../../handlers/query-job.js';
 import type { ReadSource, Threads } from './node-reads.js';
 
@@ -142,7 +142,8 @@ export class Feed {
       const { control } = (program.publication = new Publication(store, this.lease));
       const { version, threads } = this.source;
       const pools = threads && { code: threads.code, limits: threads.node.limits };
-      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, pools });
+      const source = { ...version.source, version: sharedVersionOf(version) };
+      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source, pools });
     }
     const { publication } = program;
     if (publication.chunks < arena.chunks.length)

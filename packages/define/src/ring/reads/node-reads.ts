@@ -175,8 +175,8 @@ export class NodeReads {
     const name = queryName(line);
     if (!version.queries.has(name)) {
       const refusal = resolve(line, version, 'query', 'none');
-      if (typeof refusal !== 'string') return undefined;
-      return answered(name === SUSPECT && this.noteSuspect(line) ? success() : refusal);
+      if (typeof refusal === 'string')
+        return answered(name === SUSPECT && this.noteSuspect(line) ? success() : refusal);
     }
     const verdict = trials.verdict({ kind: 'query', line, caller: '' });
     if (verdict === 'run') return undefined;

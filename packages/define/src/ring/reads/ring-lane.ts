@@ -91,12 +91,17 @@ export class RingLane implements Lane {
       results.length = thrown.length = 0;
       let now = Clock.now();
       const until = now + SLICE_MS;
+      // The guards of the users who share a run get a slice of their own.
+      let guardMs = 0;
       for (const numbered of this.queue) {
         const [{ line, mode }, number] = numbered;
-        const shared = runner.shared(line, mode);
-        if (now >= until && (shared === undefined || results.length >= MAX_RESULTS_OF_A_LATE_SLICE)) return;
-        const evaluation = shared ?? runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
-        results.push([numbered, evaluation, now, (now = Clock.now())]);
+        const work = runner.workFor(line, mode);
+        if (guardMs >= SLICE_MS) return;
+        if (now >= until && (work === 'handler' || results.length >= MAX_RESULTS_OF_A_LATE_SLICE)) return;
+        const evaluation = runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
+        const began = now;
+        results.push([numbered, evaluation, began, (now = Clock.now())]);
+        if (work === 'guard') guardMs += now - began;
       }
     }, timeLimit);
     return results;

@@ -34,14 +34,21 @@ export function keyedCall({ key, expires, call: line }: KeyedCommand, user?: str
   return { name: keyName(key, user), expires, digest: digestOf(call), sortedDigest: sortedDigestOf(call) };
 }
 
-/** Returns the stored answer or a refusal if the call must not run, and otherwise undefined. */
-export function recall(batch: Batch, call: KeyedCall): string | undefined {
+/**
+ * Returns the stored answer or a refusal if the call must not run, and otherwise undefined.
+ * @param guarded receives a stored answer, and returns what the caller may have
+ */
+export function recall<T>(
+  batch: Batch,
+  call: KeyedCall,
+  guarded: (answer: string) => T,
+): T | string | undefined {
   const { writes, now } = batch;
   const { name, expires = Infinity, digest, sortedDigest = digest } = call;
   const known = keyRow(writes, name);
   if (known !== undefined)
     return known.startsWith(digest) || (keyRow(writes, sortedName(name)) ?? known).startsWith(sortedDigest)
-      ? known.slice(DIGEST_CHARS)
+      ? guarded(known.slice(DIGEST_CHARS))
       : invalid('the idempotency key was used for another command or other arguments');
   if (now >= expires)
     return failure({

@@ -1,5 +1,5 @@
 import type { LoadedCode } from '../launch.js';
-import type { EngineSource } from '../../definition/version.js';
+import type { EngineSource, Version } from '../../definition/version.js';
 
 /** What the memory of a node allows the pools of its program. */
 export interface SharedLimits {
@@ -17,6 +17,7 @@ export type FeedNote =
       readonly kind: 'store';
       readonly layout: number;
       readonly control: SharedArrayBuffer;
+      /** Its `version` comes from {@link sharedVersionOf}. */
       readonly source: EngineSource;
       /**
        * Undefined if other threads cannot import the engine. Rename it when `protocol.ts` changes, so that a program
@@ -25,3 +26,11 @@ export type FeedNote =
       readonly pools: { readonly code: LoadedCode; readonly limits: SharedLimits } | undefined;
     }
   | { readonly kind: 'chunks'; readonly chunks: readonly SharedArrayBuffer[] };
+
+/**
+ * A program reads the memory only if its definition and the node's have the same number here. An inline query runs the
+ * program's definition, so a copy without the guard must get another number, also in a client of 0.1.11.
+ */
+export function sharedVersionOf({ number, exposed }: Version): number {
+  return exposed?.guarded ? -number : number;
+}

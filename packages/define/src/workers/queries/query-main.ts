@@ -44,16 +44,19 @@ function serve({ engine, root, now, unsafeKeys, lines, modes, section, memory }:
   const results: Results = [];
   let ended = performance.now();
   const until = ended + SLICE_MS;
+  let guardMs = 0;
   for (let at = 0; at < lines.length; at++) {
     const mode = modes?.[at] ?? 'plain';
-    const shared = runner.shared(lines[at]!, mode);
+    const work = runner.workFor(lines[at]!, mode);
     // A run that has used up the slice must still serve the other users, or slow queries would never be shared.
-    if (shared === undefined && ended >= until) break;
+    // Their guards get a slice of their own.
+    if ((work === 'handler' && ended >= until) || guardMs >= SLICE_MS) break;
     Atomics.store(progress, RUNNING, at + 1);
-    const evaluation = shared ?? runner.evaluate(lines[at]!, mode);
+    const evaluation = runner.evaluate(lines[at]!, mode);
     const began = ended;
     ended = performance.now();
     durations[at] = ended - began;
+    if (work === 'guard') guardMs += ended - began;
     const { outcome, intervals } = evaluation;
     results.push(outcome?.kind === 'answered' && intervals === undefined ? outcome.answer : evaluation);
   }

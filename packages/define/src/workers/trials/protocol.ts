@@ -15,6 +15,7 @@ export interface TrialJob {
   /** The call, serialised. */
   readonly line: string;
   readonly caller: string;
+  readonly operator?: string | undefined;
 }
 
 export interface TrialOrder extends TrialJob {

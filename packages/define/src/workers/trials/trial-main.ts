@@ -85,10 +85,11 @@ async function serve(version: Version): Promise<never> {
   }
 }
 
-function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
+function run(runtime: Runtime, { kind, line, caller, operator, now }: TrialOrder): void {
   const keyspace = new RemoteKeyspace();
   const isQuery = kind === 'query';
   const transaction = new Transaction(keyspace, readCatalog(keyspace), now, isQuery ? undefined : caller);
+  transaction.operator = operator;
   runtime.transaction = transaction;
   transaction.run(() => {
     const invocation = resolve(
