@@ -2,6 +2,13 @@ import assert from 'node:assert/strict';
 import { mayHaveTakenEffect } from '@coterie/sdk/client';
 import { defineEngine, event, identity, table, type GuardedCall } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
+import { versionsOf } from '../dist/definition/identify.js';
+import { SLICE_MS } from '../dist/handlers/query-job.js';
+import { remoteEnvironment } from '../dist/handlers/remote-environment.js';
+import { RingLane } from '../dist/ring/reads/ring-lane.js';
+import { Arena } from '../dist/storage/memory/arena.js';
+import { withIdentity } from '../dist/wire/index.js';
+import { writeValue } from '../dist/wire/values.js';
 import { clubOf, collect, counts, FORBIDDEN, refuseBanned, type Guard } from './club.js';
 import { logged, started } from './defined-engines.js';
 
@@ -152,6 +159,70 @@ describe('A guard that reads rows', () => {
     await client.add('ann');
     const ann = client.withOptions({ auth: { id: 'ann' } });
     assert.deepEqual([await ann.enter(), await ann.enter()], ['guest', 'guest']);
+  });
+});
+
+describe('A guard whose table is being cleared', () => {
+  let failedReads = 0;
+  const lenient = defineEngine({
+    name: 'lenient',
+    tables: { banned: table<true>() },
+    expose: {
+      calls: ['enter'],
+      guard({ banned, auth }) {
+        try {
+          if (!banned.has(auth.id)) return;
+        } catch {
+          return void failedReads++;
+        }
+        throw new Error('banned');
+      },
+    },
+    commands: {
+      fill({ banned }) {
+        for (let at = 0; at < 3000; at++) banned.set(`${at}`, true);
+      },
+      banOnly: ({ banned }, id: string) => (banned.clear(), void banned.set(id, true)),
+      enter: () => 'inside',
+    },
+  });
+
+  it('decides afterwards, even if it has caught the error', async () => {
+    const client = (await started([lenient], { nodes: 1 })).use(lenient);
+    await client.fill();
+    const banned = client.banOnly('eve');
+    await assert.rejects(client.withOptions({ auth: { id: 'eve' } }).enter(), { code: FORBIDDEN });
+    await banned;
+    assert.ok(failedReads > 0);
+  });
+});
+
+describe('A slow guard in the thread of the ring', () => {
+  it('does not run for all users of a shared live query in one slice', () => {
+    let now = 0;
+    const version = versionsOf(clubOf(() => void (now += SLICE_MS)))!.at(-1)!;
+    const ports = { Clock: { now: () => now }, Timers: { timer: () => ({ start: () => undefined }) } };
+    const view = { arena: new Arena(), root: 0, now: 0, unsafeKeys: '', release: () => undefined };
+    const statistics = { add: () => undefined };
+    const environment = remoteEnvironment(() => undefined);
+    const lane = new RingLane(
+      version,
+      environment,
+      ports as never,
+      Infinity,
+      () => view,
+      statistics as never,
+    );
+    const served: string[] = [];
+    lane.run(
+      ['ann', 'bob', 'cat'].map((id) => ({
+        line: withIdentity(writeValue({ id }), writeValue(['read'])),
+        limitMs: Infinity,
+        mode: 'watched',
+        done: () => served.push(id),
+      })),
+    );
+    assert.deepEqual(served, ['ann', 'bob']);
   });
 });
 

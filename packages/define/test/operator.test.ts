@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { definePlugin, provide, token } from '@coterie/sdk';
+import { CsError, definePlugin, empty, provide, token } from '@coterie/sdk';
 import { defineEngine, table } from '@coterie/sdk/define';
-import { started } from './defined-engines.js';
+import { CallContexts, RequestId } from '../dist/wire/index.js';
+import { ledger, started } from './defined-engines.js';
 
 describe('The operator in the context', () => {
   it('is the one of each command, also within one batch, and a timer has none', async () => {
@@ -23,6 +24,19 @@ describe('The operator in the context', () => {
       );
     await c.run(100);
     assert.equal(await client.ofTimer(), 'nobody');
+  });
+
+  it('makes a node without hooks ask for all contexts only from a client of 0.1.11', async () => {
+    const c = await started([ledger], { nodes: 1 });
+    const answers: number[] = [];
+    for (const announces of [true, false]) {
+      const client = c.node(1).connect(ledger.service);
+      client.onFrame = ({ error }) => answers.push(error);
+      if (announces) client.request(RequestId.contexts, CallContexts, []);
+      client.request(RequestId.hasHooks, empty, undefined);
+      await c.run(100);
+    }
+    assert.deepEqual(answers, [CsError.NOT_SUPPORTED, CsError.OK]);
   });
 
   it('gives way to a table of that name', async () => {
