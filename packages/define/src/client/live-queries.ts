@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { withEffect } from '@coterie/contract/client';
 import { LatestValue } from '@coterie/contract/portable';
 import type { Admission } from './admission.js';
 import { errorOf } from './calls.js';
@@ -145,7 +146,7 @@ export class LiveQueries {
     const results = this.all.get(watch);
     if (line !== REPEATED_ANSWER) {
       const answer = decodeAnswer(line);
-      if (answer.kind === 'failure') return results?.end(errorOf(answer.failure));
+      if (answer.kind === 'failure') return results?.end(withEffect(errorOf(answer.failure), false));
       this.latest = new Result(line, answer.value);
     }
     results?.put(this.latest!);

@@ -4,6 +4,7 @@ import { invalid } from '../../handlers/invocation.js';
 import { WATCHES } from '../limits/refusals.js';
 import type { Ports } from '../ports.js';
 import type { Watcher } from '../queries.js';
+import { Prefix } from '../../storage/keyspace.js';
 import { detached } from '../../storage/page.js';
 import { Admitted, isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
@@ -143,6 +144,9 @@ export class Watches {
       for (const watch of this.byLine.values()) this.invalidate(watch);
       return;
     }
+    // A large `clear` only marks its table in the catalog, and deletes the rows that a guard has read later.
+    if (writes.some(marksClearing))
+      for (const watch of this.byLine.values()) if (watch.isAdmission) this.invalidate(watch);
     const change = { writes, total: this.lastChange.total + writes.length, next: undefined };
     this.lastChange.next = change;
     this.lastChange = change;
@@ -300,6 +304,10 @@ export class Watches {
     this.dirty.delete(watch);
     this.byLine.delete(watch.line);
   }
+}
+
+function marksClearing(write: string): boolean {
+  return write[0] === Prefix.catalog && write[1] === '\t' && write.includes('"clearing":');
 }
 
 function hasMissed(intervals: readonly KeyInterval[], before: Change): boolean {
