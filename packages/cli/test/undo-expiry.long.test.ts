@@ -55,6 +55,23 @@ describe('coterie undo and rows that expire', function () {
     await holds(['long'], { short: 1 });
   });
 
+  it('takes back the expiry that a call has caused, and leaves other calls and expiries alone', async () => {
+    await db.take('long', 100);
+    const [mistake] = await site.changes({ since, command: 'take' });
+    await db.take('other', HOUR);
+    await holds(['other'], { long: 1, short: 1 });
+    assert.equal(await site.undo({ id: mistake!.id }), true, site.output);
+    await holds(['long', 'other'], { long: 1, short: 1 });
+  });
+
+  it('leaves a call alone whose row would have expired without it', async () => {
+    await db.take('short', 2000);
+    await holds(['long'], { short: 1 });
+    assert.equal(await site.undo({ since, command: 'take' }), false);
+    assert.match(site.output, /was changed since by .*\$expire/);
+    await holds(['long'], { short: 1 });
+  });
+
   it('lets a row expire whose time has passed since its deletion', async () => {
     await db.drop('short');
     await holds(['long'], {});

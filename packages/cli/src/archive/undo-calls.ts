@@ -119,9 +119,8 @@ async function planned(
   );
 }
 
-/** An expiry counts as an ordinary call, because a mistake in the period may have brought it forward. */
 function isOwnWork({ command }: Call): boolean {
-  return command.startsWith('$') && command !== '$repair' && command !== '$expire';
+  return command.startsWith('$') && command !== '$repair';
 }
 
 /** The id of an import, a bulk repair or an undo contains the time at which it began. */
@@ -157,7 +156,7 @@ function* planLines(
   if (overdue.length > 0) {
     yield `Leaving ${rowsText(overdue.length)} deleted that would expire again at once:`;
     yield* someOf(overdue, (row) => rowName(row, names));
-    yield 'Correct or remove the "expires" of the table first, or use --since to take back the call that has set the time too.';
+    yield 'Correct or remove the "expires" of the table first, or undo the call that has set the time, which takes back the expiry too.';
   }
   if (stayingTimers.length > 0) yield `Cannot take back ${counted(stayingTimers.length, 'timer')}:`;
   for (const { timer, command, state } of stayingTimers)

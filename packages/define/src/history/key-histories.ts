@@ -5,7 +5,7 @@ import { parseLeases } from '../storage/action-rows.js';
 import { Prefix } from '../storage/keyspace.js';
 import { detached } from '../storage/page.js';
 import { timerOf } from '../storage/timer-queue.js';
-import { REWRITING } from '../wire/call-notes.js';
+import { EXPIRING, REWRITING } from '../wire/call-notes.js';
 import type { UndoneTimer } from '../wire/repair.js';
 import { callOf, type Call, type Change } from './changes.js';
 import { GivenDefaults, namesDefaults } from './given-defaults.js';
@@ -36,11 +36,15 @@ export interface Histories {
 
 export const isRow = (id: string): boolean => id[0] === Prefix.row;
 
-/** @param except the stored names of tables to leave out */
+/**
+ * @param except the stored names of tables to leave out
+ * @param isOverdue whether a stored row of this table would have expired by now
+ */
 export async function historiesOf(
   changes: AsyncIterable<readonly Change[]>,
   isChosen: (call: Call) => boolean,
   except: readonly string[],
+  isOverdue: (table: string, stored: string) => boolean,
 ): Promise<Histories> {
   const chosen = new Map<string, Call>();
   const edits = new Map<string, Edit[]>();
@@ -50,6 +54,14 @@ export async function historiesOf(
   const begunJobs = new Set<string>();
   let shiftMs = 0;
   let bookkeeping: readonly string[] = [];
+  /** An expiry belongs to the mistake if the row would not be due without the chosen calls. */
+  const isCaused = ({ command, writes }: Change): boolean =>
+    command === EXPIRING &&
+    writes.some(({ id, table }) => {
+      const earlier = edits.get(id);
+      if (table === undefined || earlier?.every((edit) => edit.isChosen) !== true) return false;
+      return earlier[0]!.was === undefined || !isOverdue(table, earlier[0]!.was);
+    });
   for await (const batch of changes)
     for (const change of batch) {
       shiftMs += change.shiftMs ?? 0;
@@ -57,7 +69,8 @@ export async function historiesOf(
       if (bookkeeping !== change.bookkeeping)
         for (const line of (bookkeeping = change.bookkeeping)) if (namesDefaults(line)) defaults.add(line);
       if (change.writes.length + change.cleared.length === 0) continue;
-      const isOne = chosen.has(change.id) || (change.command !== REWRITING && isChosen(change));
+      const isOne =
+        chosen.has(change.id) || (change.command !== REWRITING && isChosen(change)) || isCaused(change);
       let call = chosen.get(change.id);
       if (isOne && call === undefined) chosen.set(detached(change.id), (call = callOf(change)));
       const undoes = change.undoes && new Set(change.undoes);

@@ -6,6 +6,7 @@ import { fieldsToUndo } from '../../history/field-merge.js';
 import { isRow, isSame, type Edit, type Histories } from '../../history/key-histories.js';
 import { rowDigest } from '../../history/row-digest.js';
 import type { Reversal, UndoPlan } from '../../history/undo-plan.js';
+import { EXPIRING } from '../../wire/call-notes.js';
 import type { ExpiringTables, Inspection, Undo, UndoneRow, UndoneTimer } from '../../wire/repair.js';
 
 /** The node migrates one request's rows in the ring's thread. */
@@ -68,12 +69,22 @@ export async function upgradeRows({ edits, defaults }: Histories, ask: Ask): Pro
   for (const [edit, was, is] of sides) [edit.was, edit.is] = [was.text, is.text];
 }
 
-/** An undo of nothing but expiries would achieve nothing for an overdue row, and would run its command a second time. */
-export function withoutOverdue(plan: UndoPlan, { now, fields }: ExpiringTables): UndoPlan {
-  const isOverdue = ({ table = '', after }: Reversal): boolean =>
-    fields.has(table) && attempt(() => expiryOf({ field: fields.get(table)! }, after) <= now) === true;
-  const units = plan.units.filter((unit) => !unit.some(isOverdue));
-  return { ...plan, units, overdue: plan.units.flat().filter(isOverdue) };
+/** Returns whether the time of a stored row has come. */
+type OverdueTest = (table: string, stored: string) => boolean;
+
+export function overdueTest({ now, fields }: ExpiringTables): OverdueTest {
+  return (table, stored) =>
+    fields.has(table) &&
+    attempt(() => expiryOf({ field: fields.get(table)! }, storedRow(stored)) <= now) === true;
+}
+
+/** Taking back only the expiry of an overdue row would achieve nothing, and would run its command a second time. */
+export function withoutOverdue(plan: UndoPlan, isOverdue: OverdueTest): UndoPlan {
+  const expiries = new Set(plan.calls.flatMap(({ id, command }) => (command === EXPIRING ? id : [])));
+  const isFutile = ({ table, is, undoes = '' }: Reversal): boolean =>
+    table !== undefined && is !== undefined && expiries.has(undoes) && isOverdue(table, is);
+  const units = plan.units.filter((unit) => !unit.some(isFutile));
+  return { ...plan, units, overdue: plan.units.flat().filter(isFutile) };
 }
 
 /** A row between two edits. */
