@@ -42,6 +42,7 @@ describe('the declaration "expires"', () => {
       [() => table(Lease).expires('until', 'open'), /names open, which is no internal command/],
       [() => table(Lease).expires('until', 'endet'), /names endet, which is no internal command/],
       [() => table(Lease).expires('end' as never), /lacks the indexed field end/],
+      [() => table(z.object({ lease: Lease })).expires('lease.end' as never), /lacks the field lease\.end/],
       [() => table().expires(60_000 as never), /takes the name of a field/],
       [() => table().expires('until', (() => undefined) as never), /takes the name of a field/],
       [() => table().expires('until').expires('end'), /already expire by until/],
@@ -51,6 +52,11 @@ describe('the declaration "expires"', () => {
       ],
     ] as const)
       assert.throws(() => define(type()), { code: 'COTERIE_E_ARGUMENT', message });
+  });
+
+  it('accepts a nested field that the schema has or may have', () => {
+    for (const lease of [Lease, Lease.optional(), z.record(z.string(), z.number()), z.unknown()])
+      assert.doesNotThrow(() => define(table(z.object({ lease })).expires('lease.until' as never)));
   });
 
   it('lets a command write only plausible times, also in place', () => {

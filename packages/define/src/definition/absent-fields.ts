@@ -6,10 +6,23 @@ import { wrappedBy, type Part } from './structure.js';
 export function absentFields(schema: ArgumentSchema): (name: string) => boolean {
   // Describing a schema takes time, and most tables are never asked.
   let known: Part['fields'] | false;
-  return (name) => (known ??= allFieldsOf(schema) ?? false) !== false && !known.has(name);
+  return (name) =>
+    (known ??= allFieldsOf(describeSchema(schema).root) ?? false) !== false && !known.has(name);
 }
 
-function allFieldsOf(schema: ArgumentSchema): Part['fields'] {
-  const { fields, rest, isOpen } = wrappedBy(describeSchema(schema).root).at(-1)!;
+/** Like {@link absentFields}, for a nested field such as `cookie.end`. */
+export function lacksPath(schema: ArgumentSchema, path: string): boolean {
+  let fields = allFieldsOf(describeSchema(schema).root);
+  if (fields?.has(path) === true) return false;
+  for (const name of path.split('.')) {
+    if (fields === undefined) return false;
+    if (!fields.has(name)) return true;
+    fields = allFieldsOf(fields.get(name)!);
+  }
+  return false;
+}
+
+function allFieldsOf(part: Part): Part['fields'] {
+  const { fields, rest, isOpen } = wrappedBy(part).at(-1)!;
   return rest !== undefined || isOpen === true ? undefined : fields;
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { absentFields } from './absent-fields.js';
+import { absentFields, lacksPath } from './absent-fields.js';
 import { addDefaults, coversAny } from './defaults.js';
 import { expiryOf, type DeclaredExpiry } from './expiry.js';
 import type { DeclaredIndex, IndexSchema } from './index-schema.js';
@@ -96,6 +96,7 @@ export function schemasOf(
     }
     const fit = fitOf(type.schema ?? true, key, migrations, expiry?.field);
     if (expiry !== undefined) {
+      demandHere(!lacksPath(type.schema ?? true, expiry.field), `its schema lacks the field ${expiry.field}`);
       const ofSchema = check;
       check = (row, ...rest) => (ofSchema?.(row, ...rest), void expiryOf(expiry, row));
       try {
