@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { PluginAnswers } from '../dist/daemon/plugin-answers.js';
 import { PluginQuestions } from '../dist/daemon/plugin-questions.js';
-import type { Question } from '../dist/daemon/settings.js';
+import type { Answer, Question } from '../dist/daemon/settings.js';
 import { requestWith } from './requests.js';
 
 const turn = (): Promise<void> => new Promise(setImmediate);
@@ -41,6 +41,39 @@ describe("The requests for a plugin's Authenticator", () => {
       questions.answered({ id: sent[16]!.id, user: '{"id":"ada"}' });
       assert.deepEqual(await next, { id: 'ada' });
     });
+  });
+
+  async function answersOf(authenticate: () => unknown): Promise<Answer[]> {
+    const sent: Answer[] = [];
+    const answers = new PluginAnswers({ plugin: 'keys', authenticate }, (answer) => sent.push(answer));
+    for (const id of [1, 2]) answers.ask({ kind: 'question', id, request: { headers: {} } });
+    while (sent.length < 2) await turn();
+    return sent;
+  }
+
+  it('get their own users although the function reuses one object', async () => {
+    mock.method(performance, 'now', () => 0);
+    const [user, ids] = [{ id: '' }, ['ann', 'bob']];
+    assert.deepEqual(await answersOf(() => Object.assign(user, { id: ids.shift() })), [
+      { id: 1, user: '{"id":"ann"}' },
+      { id: 2, user: '{"id":"bob"}' },
+    ]);
+  });
+
+  it('accept an instance of a class, unless the class has a getter', async () => {
+    class User {
+      id = 'ann';
+    }
+    class Member extends User {
+      get isBanned(): boolean {
+        return this.id === 'ann';
+      }
+    }
+    const users = [new User(), new Member()];
+    assert.deepEqual(await answersOf(() => users.shift()), [
+      { id: 1, user: '{"id":"ann"}' },
+      { id: 2, invalid: 'the identity would lose its getter isBanned: return a plain object' },
+    ]);
   });
 
   for (const [costMs, expected] of [

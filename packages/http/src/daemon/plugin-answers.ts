@@ -30,17 +30,27 @@ export class PluginAnswers {
   private async answerTo({ id, request }: Question): Promise<Answer> {
     let user: unknown;
     try {
-      user = await this.authenticator.authenticate(request);
+      user = this.authenticator.authenticate(request);
+      // A result that is already there is copied at once, because the next call may change the same object.
+      if (typeof (user as PromiseLike<unknown> | undefined)?.then === 'function') user = await user;
     } catch (error) {
       return { id, error: fieldsOf(error) };
     }
     try {
-      // As on a member, the identity itself may be an instance of a class.
-      return { id, user: toTypedJson(user && typeof user === 'object' ? { ...user } : user) };
+      return { id, user: toTypedJson(user && typeof user === 'object' ? claimsOf(user) : user) };
     } catch (error) {
       return { id, invalid: fieldsOf(error).message };
     }
   }
+}
+
+/** The identity itself may be an instance of a class. @throws TypeError if its copy would lack a getter, such as `isBanned` */
+function claimsOf(user: object): object {
+  for (let type: unknown = user; (type = Object.getPrototypeOf(type)) !== null;)
+    for (const [name, { get }] of Object.entries(Object.getOwnPropertyDescriptors(type)))
+      if (get !== undefined && name !== '__proto__')
+        throw new TypeError(`the identity would lose its getter ${name}: return a plain object`);
+  return { ...user };
 }
 
 /** Anything can be thrown, also an object that has no string form. */
