@@ -18,9 +18,9 @@ const BUILT_IN = words(`
 const SECTIONS = words(`
   cluster logging nodelist nozzle pload readers resources runtime stats system totem uidgid`);
 const COMMANDS = words(`
-  accept-rows action backup call check clock complete config dashboard db delete-row dev doctor drop-table events exec
-  export force generate groups help import inspect keygen kill lock logs plugins report restore rotate-key set-row
-  shutdown sql status top why`);
+  accept-rows action backup call changes check clock complete config dashboard db delete-row dev doctor drop-table
+  events exec export force generate groups help import inspect keygen kill lock logs plugins report restore rollout
+  rollout-node rotate-key set-row shutdown sql status top undo why`);
 const UNITS = words('corosync coterie');
 
 /** Returns the name of the plugin in a package, which is the name without its scope. */
