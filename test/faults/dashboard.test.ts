@@ -139,6 +139,7 @@ describeWith(
         await changes
           .getByText(`${nameOf(3)} left the ring`)
           .filter({ hasText: /, quorate\)$/ })
+          .first()
           .waitFor();
         await changes
           .getByText(`${nameOf(1)} lost quorum for`)
