@@ -21,6 +21,8 @@ const UNUSED = {
 const TYPED = ['@oclif/core', 'ajv', 'ansis', 'cli-spinners', 'fast-uri', 'reflect-metadata', 'tsyringe'];
 /** The compiler's modules that browsers load. */
 const FOR_PAGES = /\/(cli\/dist\/page|http\/dist\/client)\//;
+/** No package exports its commands, so no compiler reads their declarations. */
+const COMMAND_TYPES = /^dist\/(cli\/)?commands\/.*\.d\.ts$/;
 const RELATIVE_MODULE = /(?<=["'])\.\.?\/[\w./-]+\.js(?=["'])/g;
 
 /** @param {string} folder that has the `node_modules`. In a clone, our packages are symlinks there, and so are the examples */
@@ -39,6 +41,7 @@ export function slim(folder) {
     if (!/^(@coterie\/|create-coterie$)/.test(name)) {
       if (!isNeededOfLibrary(name, inner)) rmSync(file, { force: true });
     } else if (inner === 'package.json') writeFileSync(file, shippedManifest(readFileSync(file, 'utf8')));
+    else if (COMMAND_TYPES.test(inner)) rmSync(file);
     else if (inner.endsWith('.js') && existsSync(join(folder, home, 'dist/bundle')))
       (/^dist\/(?!bundle\/)/.test(inner) && !FOR_PAGES.test(path) ? singleModules : loaded).add(file);
   }
