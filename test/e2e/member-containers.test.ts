@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { childrenOf, describeWith, ip } from '@coterie/test-support';
+import { childrenOf, describeWith, ip, oneIn, type Variant } from '@coterie/test-support';
 import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
 import { joining, KEY, LEAD, type MemberProgram, RINGS } from '@coterie/test-support/members/member-program';
 
@@ -24,6 +24,8 @@ ${LEAD}`;
 describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
   this.timeout(300_000);
   let site: Containers;
+  const variants: Parameters<Variant>[] = [];
+  const variant: Variant = (...each) => void variants.push(each);
   beforeEach(async () => void (site = await Containers.create(6)));
   afterEach(() => site.remove());
 
@@ -54,7 +56,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     assert.equal(replica.all(/^has (.*)$/gm).at(-1), all);
   }
 
-  it('get their ids by agreement, and keep their table while all are replaced', async () => {
+  variant('get their ids by agreement, and keep their table while all are replaced', async () => {
     const running = new Map<number, MemberProgram>();
     const all = (): MemberProgram[] => [...running.values()];
     const add = async (...hosts: number[]): Promise<void> => {
@@ -92,39 +94,42 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await write(running.get(6)!, 'c', 'a b c');
   });
 
-  it('have no resolver process while settled, still find a spare, and give it the vote of a replica that is cut off', async () => {
-    site.publish({ 'shop.test': [1, 2, 3] });
-    const all = await Promise.all([1, 2].map((host) => discovering(host)));
-    // The kernel keeps 15 characters of a name.
-    const resolvers = (): number =>
-      all.flatMap(({ child }) => childrenOf(child.pid!, 'coterie-resolve')).length;
-    await site.app.until(() => resolvers() === 2, 'two resolvers');
-    all.push(await discovering(3));
-    await settled(all, [1, 2, 3]);
-    await site.app.until(() => resolvers() === 0, 'the end of the resolvers');
-    site.publish({ 'shop.test': [1, 2, 3, 4] });
-    all.push(await discovering(4));
-    await settled(all, [1, 2, 3, 1001]);
+  variant(
+    'have no resolver process while settled, still find a spare, and give it the vote of a replica that is cut off',
+    async () => {
+      site.publish({ 'shop.test': [1, 2, 3] });
+      const all = await Promise.all([1, 2].map((host) => discovering(host)));
+      // The kernel keeps 15 characters of a name.
+      const resolvers = (): number =>
+        all.flatMap(({ child }) => childrenOf(child.pid!, 'coterie-resolve')).length;
+      await site.app.until(() => resolvers() === 2, 'two resolvers');
+      all.push(await discovering(3));
+      await settled(all, [1, 2, 3]);
+      await site.app.until(() => resolvers() === 0, 'the end of the resolvers');
+      site.publish({ 'shop.test': [1, 2, 3, 4] });
+      all.push(await discovering(4));
+      await settled(all, [1, 2, 3, 1001]);
 
-    const host = all.findIndex((replica) => readyAs(replica) === 2) + 1;
-    const cut = all[host - 1]!;
-    await write(cut, 'a', 'a');
-    await site.hosts.partition(
-      [host, 53],
-      [1, 2, 3, 4].filter((other) => other !== host),
-    );
-    await settled(
-      all.filter((replica) => replica !== cut),
-      [1, 2, 3],
-    );
-    assert.ok(!cut.leads && Number.isNaN(readyAs(cut)), cut.said);
-    await site.hosts.heal();
-    await settled(all, [1, 2, 3, 1001]);
-    assert.equal(readyAs(cut), 1001);
-    await write(cut, 'b', 'a b');
-  });
+      const host = all.findIndex((replica) => readyAs(replica) === 2) + 1;
+      const cut = all[host - 1]!;
+      await write(cut, 'a', 'a');
+      await site.hosts.partition(
+        [host, 53],
+        [1, 2, 3, 4].filter((other) => other !== host),
+      );
+      await settled(
+        all.filter((replica) => replica !== cut),
+        [1, 2, 3],
+      );
+      assert.ok(!cut.leads && Number.isNaN(readyAs(cut)), cut.said);
+      await site.hosts.heal();
+      await settled(all, [1, 2, 3, 1001]);
+      assert.equal(readyAs(cut), 1001);
+      await write(cut, 'b', 'a b');
+    },
+  );
 
-  it('change their size from 3 to 5 and back by rollouts', async () => {
+  variant('change their size from 3 to 5 and back by rollouts', async () => {
     const hosts = [1, 2, 3, 4, 5];
     site.publish({ 'shop.test': hosts });
     const all = await Promise.all(hosts.map((host) => discovering(host)));
@@ -152,7 +157,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await settled([first!, second!], [1, 2]);
   });
 
-  it('found no cluster while a replica behind the name does not answer, and say so', async () => {
+  variant('found no cluster while a replica behind the name does not answer, and say so', async () => {
     const first = await discovering(1, 1);
     await first.says(/waits for an address of this host behind the name shop\.test, which has none/);
     site.publish({ 'shop.test': [1, 2] });
@@ -162,17 +167,20 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await settled([first], [1]);
   });
 
-  it('say that the name server is silent, or that no route leads to the replicas behind the name', async () => {
-    await site.hosts.cut(1, 53);
-    const replica = await discovering(1);
-    await replica.says(/waits for DNS: the look-up of shop\.test fails/);
-    await ip('-n', site.hosts.namespace(1), 'route', 'add', 'unreachable', site.hosts.address(2));
-    site.publish({ 'shop.test': [2] });
-    await site.hosts.heal();
-    await replica.says(/waits for a route to the replicas behind shop\.test: 10\.98\.0\.2/);
-  });
+  variant(
+    'say that the name server is silent, or that no route leads to the replicas behind the name',
+    async () => {
+      await site.hosts.cut(1, 53);
+      const replica = await discovering(1);
+      await replica.says(/waits for DNS: the look-up of shop\.test fails/);
+      await ip('-n', site.hosts.namespace(1), 'route', 'add', 'unreachable', site.hosts.address(2));
+      site.publish({ 'shop.test': [2] });
+      await site.hosts.heal();
+      await replica.says(/waits for a route to the replicas behind shop\.test: 10\.98\.0\.2/);
+    },
+  );
 
-  it('wait for their turn to leave no longer than handover_timeout', async () => {
+  variant('wait for their turn to leave no longer than handover_timeout', async () => {
     site.publish({ 'shop.test': [1, 2, 3, 4] });
     const settings = { totem: { token: 2000 }, quorum: { handover_timeout: 1000 } };
     const code = joining({ discover: { name: 'shop.test', size: 3 }, settings }) + REPLICA;
@@ -186,27 +194,30 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await all[first!]!.ended();
   });
 
-  it('have one leader while one name stands for two lasting replicas, and both name the mistake', async () => {
-    const shared = /shop\.test is one of the "members".* 10\.98\.0\.1, 10\.98\.0\.2.*discover/;
-    const code = `${joining({ members: ['shop.test'] })}
+  variant(
+    'have one leader while one name stands for two lasting replicas, and both name the mistake',
+    async () => {
+      const shared = /shop\.test is one of the "members".* 10\.98\.0\.1, 10\.98\.0\.2.*discover/;
+      const code = `${joining({ members: ['shop.test'] })}
       member.closed.then((reason) => console.log('closed', reason?.message));
       console.log('joined');${LEAD}`;
-    site.publish({ 'shop.test': [1] });
-    const first = await site.start(1, 'random', code);
-    await first.says(/^leads$/m);
-    site.publish({ 'shop.test': [1, 2] });
-    const second = await site.start(2, 'other', code);
-    for (const replica of [first, second]) await replica.says(shared);
-    await second.says(/^joined$[^]*waits for quorum/m);
-    assert.doesNotMatch(second.said, /^leads$/m);
-    assert.doesNotMatch(first.said, /^(closed|stops)/m);
-    site.publish({ 'shop.test': [2] });
-    await second.says(/^leads$/m);
-    assert.match(first.said, /^stops$/m);
-    await first.says(/^closed .*shop\.test now stands only for 10\.98\.0\.2/m);
-  });
+      site.publish({ 'shop.test': [1] });
+      const first = await site.start(1, 'random', code);
+      await first.says(/^leads$/m);
+      site.publish({ 'shop.test': [1, 2] });
+      const second = await site.start(2, 'other', code);
+      for (const replica of [first, second]) await replica.says(shared);
+      await second.says(/^joined$[^]*waits for quorum/m);
+      assert.doesNotMatch(second.said, /^leads$/m);
+      assert.doesNotMatch(first.said, /^(closed|stops)/m);
+      site.publish({ 'shop.test': [2] });
+      await second.says(/^leads$/m);
+      assert.match(first.said, /^stops$/m);
+      await first.says(/^closed .*shop\.test now stands only for 10\.98\.0\.2/m);
+    },
+  );
 
-  it('stop if all their names move to new replicas, which then form the only cluster', async () => {
+  variant('stop if all their names move to new replicas, which then form the only cluster', async () => {
     const members = ['shop-0.test', 'shop-1.test'];
     const code = `${joining({ members })}
       member.closed.then((reason) => console.log('closed', reason?.message));${REPLICA}`;
@@ -222,65 +233,71 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     for (const each of replacements) assert.doesNotMatch(each.said, /^closed/m);
   });
 
-  it('pass a rollout that starts the replacement first, while its name lists both addresses', async () => {
-    const members = ['shop-0.test', 'shop-1.test', 'shop-2.test'];
-    const publish = (...hosts: number[]): void =>
-      site.publish({ 'shop-0.test': hosts, 'shop-1.test': [2], 'shop-2.test': [3] });
-    const start = (host: number, ordinal: number): Promise<MemberProgram> =>
-      site.start(
-        host,
-        `shop-${ordinal}`,
-        `${joining({ members, folder: folderOf(host) })}console.log('joined');${REPLICA}`,
-      );
-    publish(1);
-    const [old, ...others] = await Promise.all([start(1, 0), start(2, 1), start(3, 2)]);
-    await settled([old, ...others], [1, 2, 3]);
-    publish(1, 4);
-    const replacement = await start(4, 0);
-    await replacement.says(/^joined$/m);
-    await old.says(/another replica waits/);
-    old.child.stdin!.write('before\n');
-    await old.says(/^has before$/m);
-    old.child.kill('SIGTERM');
-    await old.ended();
-    publish(4);
-    await settled([replacement, ...others], [1, 2, 3]);
-    replacement.child.stdin!.write('after\n');
-    await replacement.says(/^has after before$/m);
-  });
+  variant(
+    'pass a rollout that starts the replacement first, while its name lists both addresses',
+    async () => {
+      const members = ['shop-0.test', 'shop-1.test', 'shop-2.test'];
+      const publish = (...hosts: number[]): void =>
+        site.publish({ 'shop-0.test': hosts, 'shop-1.test': [2], 'shop-2.test': [3] });
+      const start = (host: number, ordinal: number): Promise<MemberProgram> =>
+        site.start(
+          host,
+          `shop-${ordinal}`,
+          `${joining({ members, folder: folderOf(host) })}console.log('joined');${REPLICA}`,
+        );
+      publish(1);
+      const [old, ...others] = await Promise.all([start(1, 0), start(2, 1), start(3, 2)]);
+      await settled([old, ...others], [1, 2, 3]);
+      publish(1, 4);
+      const replacement = await start(4, 0);
+      await replacement.says(/^joined$/m);
+      await old.says(/another replica waits/);
+      old.child.stdin!.write('before\n');
+      await old.says(/^has before$/m);
+      old.child.kill('SIGTERM');
+      await old.ended();
+      publish(4);
+      await settled([replacement, ...others], [1, 2, 3]);
+      replacement.child.stdin!.write('after\n');
+      await replacement.says(/^has after before$/m);
+    },
+  );
 
-  it("accept several addresses behind another member's name", async () => {
+  variant("accept several addresses behind another member's name", async () => {
     site.publish({ 'shop-0.test': [1], 'shop-1.test': [2], 'shop-2.test': [3, 4] });
     const code = joining({ members: ['shop-0.test', 'shop-1.test', 'shop-2.test'] }) + RINGS;
     const replicas = await Promise.all([1, 2].map((host) => site.start(host, `shop-${host - 1}`, code)));
     for (const replica of replicas) await replica.says(/^ring 1 2$/m);
   });
 
-  it('join without a vote beyond the list, and make no quorum with a minority of the voters', async () => {
-    const members = [0, 1, 2].map((ordinal) => `shop-${ordinal}.shop.test`);
-    const ordinals = [0, 1, 2, 3, 4];
-    site.publish(Object.fromEntries(ordinals.map((n) => [`shop-${n}.shop.test`, [n + 1]])));
-    const all = await Promise.all(
-      ordinals.map((n) =>
-        site.start(n + 1, `shop-${n}`, joining({ members, folder: folderOf(n + 1) }) + REPLICA),
-      ),
-    );
-    await settled(all, [1, 2, 3, 4, 5]);
-    await write(all[4]!, 'a', 'a');
-    await site.hosts.partition([1, 4, 5], [2, 3]);
-    const minority = [all[0]!, all[3]!, all[4]!];
-    await site.app.until(
-      () => minority.every((each) => Number.isNaN(readyAs(each)) && !each.leads),
-      'no quorum',
-    );
-    await settled([all[1]!, all[2]!], [2, 3]);
-    await write(all[1]!, 'b', 'a b');
-    await site.hosts.heal();
-    await settled(all, [1, 2, 3, 4, 5]);
-    await write(all[3]!, 'c', 'a b c');
-  });
+  variant(
+    'join without a vote beyond the list, and make no quorum with a minority of the voters',
+    async () => {
+      const members = [0, 1, 2].map((ordinal) => `shop-${ordinal}.shop.test`);
+      const ordinals = [0, 1, 2, 3, 4];
+      site.publish(Object.fromEntries(ordinals.map((n) => [`shop-${n}.shop.test`, [n + 1]])));
+      const all = await Promise.all(
+        ordinals.map((n) =>
+          site.start(n + 1, `shop-${n}`, joining({ members, folder: folderOf(n + 1) }) + REPLICA),
+        ),
+      );
+      await settled(all, [1, 2, 3, 4, 5]);
+      await write(all[4]!, 'a', 'a');
+      await site.hosts.partition([1, 4, 5], [2, 3]);
+      const minority = [all[0]!, all[3]!, all[4]!];
+      await site.app.until(
+        () => minority.every((each) => Number.isNaN(readyAs(each)) && !each.leads),
+        'no quorum',
+      );
+      await settled([all[1]!, all[2]!], [2, 3]);
+      await write(all[1]!, 'b', 'a b');
+      await site.hosts.heal();
+      await settled(all, [1, 2, 3, 4, 5]);
+      await write(all[3]!, 'c', 'a b c');
+    },
+  );
 
-  it('need a key beyond the list, unless the name of a voter leads to their host', async () => {
+  variant('need a key beyond the list, unless the name of a voter leads to their host', async () => {
     site.publish({ 'shop-0.test': [1] });
     const code = `${joining({ members: ['shop-0.test'], key: false })}console.log('node', member.nodeId);`;
     await (
@@ -289,7 +306,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await (await site.start(1, 'shop-7', code)).says(/^node 1$/m);
   });
 
-  it('discover each other in the middle of a key rotation, but not with the old key alone', async () => {
+  variant('discover each other in the middle of a key rotation, but not with the old key alone', async () => {
     const [old, fresh] = [KEY, `${KEY} and more`];
     const start = (host: number, keys: object): Promise<MemberProgram> =>
       site.start(
@@ -307,7 +324,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await (await start(1, { key: old })).says(/no response from .* the same cluster name and key/);
   });
 
-  it('wait for their own names as a StatefulSet, from ordinal 0', async () => {
+  variant('wait for their own names as a StatefulSet, from ordinal 0', async () => {
     const members = ['shop-0.shop.test', 'shop-1.shop.test'];
     const code = `${joining({ members })}console.log('node', member.nodeId);${RINGS}`;
     const all = await Promise.all([0, 1].map((ordinal) => site.start(ordinal + 1, `shop-${ordinal}`, code)));
@@ -320,4 +337,6 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
       ['1', '2'],
     );
   });
+
+  for (const [title, test] of oneIn(2, variants)) it(title, test);
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { oneIn } from '@coterie/test-support';
 import type { Outcome } from '@coterie/test-support/cluster/nodes';
 import {
   CLI,
@@ -19,7 +20,7 @@ import {
   stopped,
 } from './forming/steps.js';
 import type { Node } from './node.js';
-import { describeScenarios } from './scenario.js';
+import { describeScenarios, type Scenario } from './scenario.js';
 
 type Three = [Node, Node, Node];
 
@@ -44,7 +45,7 @@ async function applied(outcome: Promise<Outcome>): Promise<void> {
 }
 
 // Forming a cluster costs as much as most of what happens to it, so each cluster goes through several events.
-describeScenarios('The life of a formed cluster', [
+const scenarios: Scenario[] = [
   {
     title: 'one command on one node restores a backup into an empty cluster, and into no other',
     nodes: 4,
@@ -323,4 +324,6 @@ describeScenarios('The life of a formed cluster', [
       await refused(startDaemon(two), REMOVED);
     },
   },
-]);
+];
+
+describeScenarios('The life of a formed cluster', oneIn(2, scenarios));

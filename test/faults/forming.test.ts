@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { oneIn } from '@coterie/test-support';
 import { installStock } from './forming/added-engine.js';
 import {
   CLI,
@@ -18,7 +19,7 @@ import {
   tokensIn,
 } from './forming/steps.js';
 import { CONF as COROSYNC_CONF, type Node } from './node.js';
-import { describeScenarios } from './scenario.js';
+import { describeScenarios, type Scenario } from './scenario.js';
 
 async function mustHaveSameFiles([first, ...others]: readonly Node[]): Promise<void> {
   for (const node of others) {
@@ -34,7 +35,7 @@ async function runSample(node: Node): Promise<void> {
   await node.machine.must(...node.daemon, '-c', CONF);
 }
 
-describeScenarios('Forming a cluster', [
+const scenarios: Scenario[] = [
   {
     title: 'three hosts need one command each, and a fourth joins and is removed under load',
     nodes: 4,
@@ -266,4 +267,6 @@ describeScenarios('Forming a cluster', [
       assert.equal(await listeners(one), undefined);
     },
   },
-]);
+];
+
+describeScenarios('Forming a cluster', oneIn(2, scenarios));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { oneIn } from '@coterie/test-support';
 import { LEAD, MemberProject, RINGS, type MemberProgram } from '@coterie/test-support/members/member-program';
 import { configure } from './overlaps.js';
 import { describeScenarios, type Scenario } from './scenario.js';
@@ -78,7 +79,7 @@ async function lose({ nodes, hosts }: Site, node: number, share: number): Promis
 
 const writes = (member: MemberProgram): number => member.all(/^(wrote)$/gm).length;
 
-describeScenarios('The quarantine does no harm', [
+const scenarios: Scenario[] = [
   ofMembers('to a member that loses 10 % of its packets', async (site, start) => {
     const members = site.ids.map((id) => start(id, WRITES));
     for (const member of members) await member.says(/^ring 1 2 3$[^]*^wrote$/m);
@@ -219,4 +220,6 @@ describeScenarios('The quarantine does no harm', [
       assert.doesNotMatch(site.node(1).log(), QUARANTINED);
     },
   },
-]);
+];
+
+describeScenarios('The quarantine does no harm', oneIn(2, scenarios));

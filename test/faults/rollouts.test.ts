@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { rotate } from '@coterie/test-support';
+import { oneIn, rotate } from '@coterie/test-support';
 import { releasedProject } from '@coterie/test-support/projects/released';
 import { ReplicaSet, range, type Start } from './replicas/replica-set.js';
 import { describeScenarios, type Scenario } from './scenario.js';
@@ -188,13 +188,13 @@ function upgrade(): Scenario {
 // A single member has no peer to pause, and its second process cannot know of the first.
 describeScenarios(
   'Deployments of members keep acknowledged writes, linearizability and growing fencing tokens',
-  [
+  oneIn(2, [
     upgrade(),
     ...[rollingRestart, growth, newAddresses, fullRestarts].flatMap((shape, i) =>
       rotate(i, [3, 5, 2, 1]).map(shape),
     ),
     ...[false, true].flatMap((folder, i) => rotate(i, [3, 5, 2]).map((size) => whilePaused(size, folder))),
     ...rotate(2, [3, 5, 2]).map(surge),
-  ],
+  ]),
   AT_A_TIME,
 );

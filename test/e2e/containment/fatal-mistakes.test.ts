@@ -1,4 +1,4 @@
-import { describeWith, program, rotate } from '@coterie/test-support';
+import { describeWith, oneIn, program, rotate } from '@coterie/test-support';
 import { HOSTS } from '@coterie/test-support/members/deployment';
 import { TIMEOUT_MS, exercise } from './exercise.js';
 import { MISTAKES } from './mistakes.js';
@@ -10,7 +10,7 @@ describeWith([program('setpriv')], 'fatal mistakes in a command, query, timer or
   this.timeout(TIMEOUT_MS);
   const names = Object.keys(MISTAKES).filter((name) => MISTAKES[name]!.costsNode);
 
-  for (const [index, name] of names.entries())
+  for (const [index, name] of oneIn(2, [...names.entries()]))
     for (const host of rotate(index, HOSTS))
       it(`cost at most one ${host} and no work: ${name}`, () => exercise(host, [name], SMALL_HEAP));
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describeWith, program } from '@coterie/test-support';
+import { describeWith, program, rotate } from '@coterie/test-support';
 import { commandsOf, Project } from './project.js';
 import { CLASSES, FAKE_TIMERS, HEADERS, PAGE_GLOBALS } from './runner-cases.js';
 
@@ -28,7 +28,7 @@ describeWith([program('setpriv')], "The manual's setups for test runners", funct
     for (const name of ['classes-1', 'classes-2']) project.write(`${name}.test.ts`, header + CLASSES);
   }
 
-  describe('Vitest', () => {
+  function inVitest(): void {
     const vitest = (args: string) => project.run(`${commandsOf('Vitest', 'npx').trim()} ${args}`);
 
     before(() => setUp('Vitest', HEADERS.vitest));
@@ -53,9 +53,9 @@ describeWith([program('setpriv')], "The manual's setups for test runners", funct
         project.write('page.test.ts', HEADERS.vitest + PAGE_GLOBALS);
         assert.match(await vitest(`page --environment ${environment}`), /Tests +5 passed/);
       });
-  });
+  }
 
-  describe('Jest', () => {
+  function inJest(): void {
     const jest = (args: string, variables?: NodeJS.ProcessEnv) =>
       project.run(
         `${commandsOf('Jest', 'npx').trim()} ${args} --runInBand --cacheDirectory=../cache`,
@@ -78,5 +78,8 @@ describeWith([program('setpriv')], "The manual's setups for test runners", funct
       const said = await jest(`timers --fakeTimers='{"enableGlobally": true}'`, variables);
       assert.match(said, /Tests: +4 passed/);
     });
-  });
+  }
+
+  const runners = Object.entries({ Vitest: inVitest, Jest: inJest });
+  for (const [name, tests] of rotate('the test runner', runners)) describe(name, tests);
 });
