@@ -7,6 +7,8 @@ import type { Target } from './target.js';
 
 /** How often a slow input is repeated. Only its fastest run counts, because garbage collection or a cold compiler may disturb some. */
 const REPEATS = 8;
+/** The same for an input that would fail the campaign. A virtual machine can be slow for several seconds in a row. */
+const REPEATS_BEFORE_FAILURE = 40;
 /** Milliseconds above which an input is repeated. */
 const WORTH_A_LOOK = 0.2;
 /** Number of heap measurements while a stateless target runs. */
@@ -164,7 +166,8 @@ async function bestTimes(
   known: number,
 ): Promise<Slow> {
   let best = times;
-  for (let left = REPEATS; left > 0 && longest(best) > Math.max(known, WORTH_A_LOOK); left--) {
+  const repeats = (): number => (longest(best) > maxInputMs() ? REPEATS_BEFORE_FAILURE : REPEATS);
+  for (let done = 0; done < repeats() && longest(best) > Math.max(known, WORTH_A_LOOK); done++) {
     const again = Source.of(inputs);
     await attempt(target, again);
     best = best.map((time, i) => Math.min(time, again.times[i] ?? Infinity));
