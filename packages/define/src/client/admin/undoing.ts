@@ -2,10 +2,11 @@ import { attempt } from '@coterie/contract';
 import type { RecordedDefault } from '../../definition/catalog.js';
 import { expiryOf } from '../../definition/expiry.js';
 import { shapeOf, storedRow } from '../../handlers/rows.js';
+import type { Call, Change } from '../../history/changes.js';
 import { fieldsToUndo } from '../../history/field-merge.js';
-import { isRow, isSame, type Edit, type Histories } from '../../history/key-histories.js';
+import { historiesOf, isRow, isSame, type Edit, type Histories } from '../../history/key-histories.js';
 import { rowDigest } from '../../history/row-digest.js';
-import type { Reversal, UndoPlan } from '../../history/undo-plan.js';
+import { planOf, type Reversal, type UndoPlan } from '../../history/undo-plan.js';
 import { EXPIRING } from '../../wire/call-notes.js';
 import type { ExpiringTables, Inspection, Undo, UndoneRow, UndoneTimer } from '../../wire/repair.js';
 
@@ -15,13 +16,27 @@ const MAX_REQUEST_ROWS = 500;
 /** A call has no room for the names of the fields if they and their row are larger. The whole row is then compared. */
 const MAX_FIELDS_BYTES = 990_000;
 
-type Ask = (inspection: Inspection) => Promise<{ lines: string }>;
+type Ask = (inspection: Inspection) => Promise<{ value: unknown; lines: string }>;
 
 /** The part of a reversal that the node needs. */
 export type Reversing = Pick<Reversal, 'id' | 'was' | 'is' | 'undoes'> & Partial<Pick<Reversal, 'isByField'>>;
 
+/** Reads the archive's changes, and asks the node for what the archive cannot tell. */
+export async function plannedUndo(
+  changes: AsyncIterable<readonly Change[]>,
+  isChosen: (call: Call) => boolean,
+  { partial, except }: { readonly partial: boolean; readonly except: readonly string[] },
+  ask: Ask,
+): Promise<UndoPlan> {
+  const isOverdue = overdueTest((await ask({ kind: 'expiry' })).value as ExpiringTables);
+  const histories = await historiesOf(changes, isChosen, except, isOverdue);
+  await catchUp(histories, ask);
+  await upgradeRows(histories, ask);
+  return withoutOverdue(planOf(histories, partial), isOverdue);
+}
+
 /** Adds an edit to each row and timer that has changed in a gap of the archive, or after its end. */
-export async function catchUp({ edits, defaults }: Histories, ask: Ask): Promise<void> {
+async function catchUp({ edits, defaults }: Histories, ask: Ask): Promise<void> {
   for (const ids of batchesOf([...edits.keys()]))
     while (ids.length > 0) {
       const lines = (await ask({ kind: 'present', ids })).lines.split('\n');
@@ -34,7 +49,7 @@ export async function catchUp({ edits, defaults }: Histories, ask: Ask): Promise
 }
 
 /** Replaces each stored row in the histories by the row that handlers would see today, if no call had changed it. */
-export async function upgradeRows({ edits, defaults }: Histories, ask: Ask): Promise<void> {
+async function upgradeRows({ edits, defaults }: Histories, ask: Ask): Promise<void> {
   /** By table and missed defaults, the versions that have each text. */
   const groups = new Map<string, Map<readonly RecordedDefault[] | undefined, Map<string, Version[]>>>();
   const sides: (readonly [Edit, was: Version, is: Version])[] = [];
@@ -72,14 +87,14 @@ export async function upgradeRows({ edits, defaults }: Histories, ask: Ask): Pro
 /** Returns whether the time of a stored row has come. */
 type OverdueTest = (table: string, stored: string) => boolean;
 
-export function overdueTest({ now, fields }: ExpiringTables): OverdueTest {
+function overdueTest({ now, fields }: ExpiringTables): OverdueTest {
   return (table, stored) =>
     fields.has(table) &&
     attempt(() => expiryOf({ field: fields.get(table)! }, storedRow(stored)) <= now) === true;
 }
 
 /** Taking back only the expiry of an overdue row would achieve nothing, and would run its command a second time. */
-export function withoutOverdue(plan: UndoPlan, isOverdue: OverdueTest): UndoPlan {
+function withoutOverdue(plan: UndoPlan, isOverdue: OverdueTest): UndoPlan {
   const expiries = new Set(plan.calls.flatMap(({ id, command }) => (command === EXPIRING ? id : [])));
   const isFutile = ({ table, is, undoes = '' }: Reversal): boolean =>
     table !== undefined && is !== undefined && expiries.has(undoes) && isOverdue(table, is);
