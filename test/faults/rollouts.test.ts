@@ -188,13 +188,16 @@ function upgrade(): Scenario {
 // A single member has no peer to pause, and its second process cannot know of the first.
 describeScenarios(
   'Deployments of members keep acknowledged writes, linearizability and growing fencing tokens',
-  oneIn(2, [
-    upgrade(),
-    ...[rollingRestart, growth, newAddresses, fullRestarts].flatMap((shape, i) =>
-      rotate(i, [3, 5, 2, 1]).map(shape),
+  [
+    ...oneIn(
+      8,
+      [rollingRestart, growth, newAddresses, fullRestarts].flatMap((shape) => [3, 5, 2, 1].map(shape)),
     ),
-    ...[false, true].flatMap((folder, i) => rotate(i, [3, 5, 2]).map((size) => whilePaused(size, folder))),
-    ...rotate(2, [3, 5, 2]).map(surge),
-  ]),
+    ...rotate(
+      0,
+      [false, true].flatMap((folder) => [3, 5, 2].map((size) => whilePaused(size, folder))),
+    ),
+    ...rotate(0, [upgrade(), ...[3, 5, 2].map(surge)]),
+  ],
   AT_A_TIME,
 );

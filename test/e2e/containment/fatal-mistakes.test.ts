@@ -1,4 +1,4 @@
-import { describeWith, oneIn, program, rotate } from '@coterie/test-support';
+import { describeWith, oneIn, program } from '@coterie/test-support';
 import { HOSTS } from '@coterie/test-support/members/deployment';
 import { TIMEOUT_MS, exercise } from './exercise.js';
 import { MISTAKES } from './mistakes.js';
@@ -9,8 +9,8 @@ const SMALL_HEAP = ['--max-old-space-size=96', '--max-semi-space-size=8'];
 describeWith([program('setpriv')], 'fatal mistakes in a command, query, timer or action', function () {
   this.timeout(TIMEOUT_MS);
   const names = Object.keys(MISTAKES).filter((name) => MISTAKES[name]!.costsNode);
+  const cases = names.flatMap((name) => HOSTS.map((host) => ({ name, host })));
 
-  for (const [index, name] of oneIn(2, [...names.entries()]))
-    for (const host of rotate(index, HOSTS))
-      it(`cost at most one ${host} and no work: ${name}`, () => exercise(host, [name], SMALL_HEAP));
+  for (const { name, host } of oneIn(4, cases))
+    it(`cost at most one ${host} and no work: ${name}`, () => exercise(host, [name], SMALL_HEAP));
 });
