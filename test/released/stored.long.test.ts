@@ -15,6 +15,7 @@ import { Build, FEATURES } from './pinning/build.js';
 import { checkDepot, defineDepot } from './pinning/depot.js';
 import * as pinned from './pinning/engines.js';
 import { formatsOf, type Formats } from './pinning/formats.js';
+import { checkArchive, checkLedger, defineLedger } from './pinning/ledger.js';
 import type { Stored } from './pinning/pin.js';
 
 /** Only a failure waits this long. */
@@ -79,6 +80,14 @@ for (const release of releases) {
       });
     }
 
+    const opened = stored.answers?.opened;
+    if (opened !== undefined)
+      it('has an archive that shows an earlier moment, and who has changed what', async () => {
+        const folder = temporaryFolder('coterie-pinned-');
+        writeFolder(folder, files);
+        await checkArchive(join(folder, 'member/archive'), opened);
+      });
+
     if (features.includes('durable'))
       for (const source of ['state folder', 'backup'] as const)
         it(`opens from its ${source}, and its pending work is done`, async () => {
@@ -88,7 +97,7 @@ for (const release of releases) {
             writeFolder(folder, files);
             const stateDir = join(folder, source === 'backup' ? 'restored' : 'member');
             if (source === 'backup') await restore(join(folder, 'backup'), stateDir);
-            await open(stateDir, stored);
+            await open(stateDir, stored, source === 'backup' ? undefined : join(folder, 'run'));
           } finally {
             resetClock();
             rmSync(folder, { recursive: true });
@@ -97,19 +106,22 @@ for (const release of releases) {
   });
 }
 
-async function open(folder: string, stored: Stored): Promise<void> {
+/** @param runDir is given if the folder is the one that the release has left, and so contains its archive */
+async function open(folder: string, stored: Stored, runDir?: string): Promise<void> {
   const tally = pinned.defineTally(define);
   const shop = pinned.defineShop(define, 'corrected', stored.features.includes('actions'));
   const hasTables = stored.features.includes('tables');
-  const cursor = stored.answers?.cursor;
+  const { cursor, opened } = stored.answers ?? {};
   await using member = await joinCluster({
     ...pinned.MEMBER,
     members: [`127.0.0.1:${await freeUdpPort()}`],
     folder,
+    runDir: runDir ?? false,
     engines: [
       tally,
       ...(hasTables ? [shop] : []),
       ...(cursor === undefined ? [] : [defineDepot(define, true)]),
+      ...(opened === undefined ? [] : [defineLedger(define)]),
     ],
     log: () => undefined,
   });
@@ -119,6 +131,7 @@ async function open(folder: string, stored: Stored): Promise<void> {
   await becomes(() => sums.all(), state);
   if (hasTables) await checkShop(member, shop, stored);
   if (cursor !== undefined) await checkDepot(define, member, cursor);
+  if (opened !== undefined) await checkLedger(define, member, opened, runDir);
 }
 
 async function checkBuiltIns(member: Member, { answers }: Stored): Promise<void> {

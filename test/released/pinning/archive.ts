@@ -6,12 +6,12 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 /** Files by their relative paths, with a character for each byte. */
 export type Files = Record<string, string>;
 
-/** LevelDB's lock and diagnostic log are no part of a store, and the log names paths. */
-const SKIPPED = /\/(LOCK|LOG|LOG\.old)$/;
+/** LevelDB's lock and diagnostic log are no part of a store, and the log names paths. A partial backup is about to be renamed. */
+const SKIPPED = /\/(LOCK|LOG|LOG\.old)$|\.partial$/;
 
 export function readFolder(folder: string): Files {
   const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((path) => statSync(join(folder, path)).isFile() && !SKIPPED.test(path))
+    .filter((path) => !SKIPPED.test(path) && statSync(join(folder, path)).isFile())
     .sort();
   return Object.fromEntries(paths.map((path) => [path, readFileSync(join(folder, path), 'latin1')]));
 }

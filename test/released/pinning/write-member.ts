@@ -7,6 +7,7 @@ import { readFolder, writeFolder } from './archive.js';
 import type { Build } from './build.js';
 import { changeDepot, defineDepot, fillDepot } from './depot.js';
 import { defineShop, defineTally, HOUR, MEMBER, VALUE, WRITTEN_AT, setClock, type Stage } from './engines.js';
+import { defineLedger, fillLedger } from './ledger.js';
 
 /** What the release answered while it wrote. */
 export interface Answers {
@@ -17,6 +18,8 @@ export interface Answers {
   readonly timer?: number;
   /** A cursor of the depot, if the release has stored that engine. */
   readonly cursor?: string;
+  /** A moment between the opening of the ledger's accounts and their spoiling, if the release has stored that engine. */
+  readonly opened?: number;
 }
 
 type Checkpoints = typeof import('@coterie/engine-checkpoints/client');
@@ -42,6 +45,7 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
   );
   const [hasTables, hasActions] = [build.features.includes('tables'), build.features.includes('actions')];
   const hasDepot = 'accept' in (define.EngineAdmin?.prototype ?? {});
+  const hasLedger = 'undo' in (define.EngineAdmin?.prototype ?? {});
   const folder = temporaryFolder('coterie-pin-');
   const tally = defineTally(define);
   const live = async (stage: Stage) => {
@@ -51,6 +55,7 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
       tally,
       ...(shop ? [shop] : []),
       ...(hasDepot ? [defineDepot(define, stage !== 'first')] : []),
+      ...(hasLedger ? [defineLedger(define)] : []),
     ];
     const member = await joinCluster({ ...MEMBER, members, folder, engines, log: () => undefined });
     return { member, tally: define.use(tally, member), shop: shop && define.use(shop, member) };
@@ -77,6 +82,7 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
     await until(isRunning, () => 'a running action', PATIENCE);
   }
   if (hasDepot) await fillDepot(define, first.member);
+  const opened = hasLedger ? await fillLedger(define, first.member, folder) : undefined;
   await Promise.all([first.tally.close(), first.shop?.close()]);
   await first.member.close();
 
@@ -87,6 +93,7 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
     ...(hasDepot && { cursor: await changeDepot(define, member) }),
     ...(await useBuiltIns(build, member)),
     ...(timer !== undefined && { timer }),
+    ...(opened !== undefined && { opened }),
   };
   if (shop !== undefined) {
     const isStuck = (): Promise<boolean> =>
