@@ -105,6 +105,44 @@ describe('Credentials', () => {
         );
     });
 
+    describe('with an identity that is an instance of a class', () => {
+      class User {
+        id = 'ada';
+
+        get expires(): number {
+          return START + 1;
+        }
+
+        greet(): void {}
+      }
+      class Member extends User {
+        get isBanned(): boolean {
+          return true;
+        }
+      }
+
+      it('are accepted if handlers receive all its claims', async () => {
+        const user = Object.defineProperty(new User(), 'hidden', { value: 1 });
+        const expected = { access: 'user', auth: { id: 'ada' }, expires: START + 1 };
+        assert.deepEqual(await check(USER, () => user), expected);
+        const own = Object.defineProperty(new Member(), 'isBanned', { get: () => false, enumerable: true });
+        assert.deepEqual((await check(USER, () => own)).auth, { id: 'ada', isBanned: false });
+      });
+
+      for (const [claim, user] of [
+        ['a getter of its class', new Member()],
+        ['a hidden getter', Object.defineProperty(new User(), 'isBanned', { get: () => true })],
+        ['an inherited value', Object.assign(Object.create({ isBanned: true }) as object, { id: 'ada' })],
+      ] as const)
+        it(`are refused if handlers would read ${claim} as undefined`, async () => {
+          await assert.rejects(
+            check(USER, () => user),
+            { status: 500 },
+          );
+          assert.match(warnings.join(), /would lose isBanned/);
+        });
+    });
+
     it('are refused for good only if the error of authenticate has the status 401', async () => {
       const failing = (error: unknown) => check(USER, () => Promise.reject(error as Error));
       const error = new Error('the session is over');

@@ -72,8 +72,35 @@ describe("The requests for a plugin's Authenticator", () => {
     const users = [new User(), new Member()];
     assert.deepEqual(await answersOf(() => users.shift()), [
       { id: 1, user: '{"id":"ann"}' },
-      { id: 2, invalid: 'the identity would lose its getter isBanned: return a plain object' },
+      {
+        id: 2,
+        invalid: 'the identity would lose isBanned, which is a getter or inherited: return a plain object',
+      },
     ]);
+  });
+
+  it('reach an asynchronous function one by one, until it has answered 16 of them in a row quickly', async () => {
+    mock.timers.enable({ apis: ['setTimeout'] });
+    let now = 0;
+    mock.method(performance, 'now', () => now);
+    const lookups: (() => void)[] = [];
+    const authenticate = (): Promise<void> => new Promise((resolve) => lookups.push(resolve));
+    const answers = new PluginAnswers({ plugin: 'keys', authenticate }, () => undefined);
+    /** Asks 16 questions whose answers take so long, and returns how many of them began without a pause. */
+    const burst = async (answerMs: number): Promise<number> => {
+      for (let id = 0; id < 16; id++) answers.ask({ kind: 'question', id, request: { headers: {} } });
+      await turn();
+      const together = lookups.length;
+      for (let count = 0; count < 16; count++) mock.timers.tick(2);
+      assert.equal(lookups.length, 16);
+      now += answerMs;
+      for (const end of lookups.splice(0)) end();
+      await turn();
+      return together;
+    };
+    const counts: number[] = [];
+    for (const answerMs of [1, 100, 100, 1, 1]) counts.push(await burst(answerMs));
+    assert.deepEqual(counts, [1, 16, 1, 1, 16]);
   });
 
   for (const [costMs, expected] of [

@@ -26,6 +26,8 @@ export interface Supervised {
   readonly plugin?: string;
   /** Milliseconds of CPU time that one call of its code may take. */
   readonly handlerTimeout: number;
+  /** If true, the callbacks of different calls do not count as one endless loop, even if they run without a pause. */
+  readonly hasConcurrentCalls?: boolean;
   /**
    * Code that the executive has not called has thrown, or a promise was rejected.
    * @param isProven whether the stack has a frame of the plugin. If not, only the async context points to it.

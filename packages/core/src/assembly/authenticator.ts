@@ -30,7 +30,7 @@ export function authenticatorOf(
       'COTERIE_E_INJECT_CONSTRUCTOR',
       `plugin ${name} (${plugin.packageName}) provides an Authenticator that is not a function. Provide (request) => user.`,
     );
-  const code = briefCodeOf(service, 'authenticator', offer);
+  const code = briefCodeOf(service, 'authenticator', offer, true);
   const run = code.guard.enclose(WHERE, (request) => provided(request), false);
   return {
     plugin: name,

@@ -14,8 +14,14 @@ export interface BriefCode {
 /**
  * Supervises a service that runs for each request of a client, and therefore gets less time than other code.
  * @param what the name of the service in messages, such as `call hook`
+ * @param hasConcurrentCalls whether the service may be asynchronous, so that each request needs a limit of its own
  */
-export function briefCodeOf({ plugin, owner }: Service, what: string, offer: EngineOffer): BriefCode {
+export function briefCodeOf(
+  { plugin, owner }: Service,
+  what: string,
+  offer: EngineOffer,
+  hasConcurrentCalls = false,
+): BriefCode {
   const { name } = plugin.manifest;
   const { supervisor, fail } = offer;
   const stopped = (): void => {
@@ -36,6 +42,7 @@ export function briefCodeOf({ plugin, owner }: Service, what: string, offer: Eng
       name: title,
       plugin: name,
       handlerTimeout: TIMEOUT_MS,
+      hasConcurrentCalls,
       failed: (where, error) => guard.failedLocally(where, error),
       terminated: fail,
     });

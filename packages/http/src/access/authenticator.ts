@@ -3,6 +3,7 @@ import { checkIdentity, type Identity } from '@coterie/sdk/define';
 import { oneLine } from '@coterie/sdk/portable';
 import { CALL_TIMEOUT_MS } from '../limits.js';
 import { Refusal } from '../problem.js';
+import { claimsOf } from './claims.js';
 import type { Origins } from './origins.js';
 import type { Principal } from './principal.js';
 import type { Tokens } from './tokens.js';
@@ -84,8 +85,10 @@ export class Authenticator {
     }
   }
 
-  private principalOf({ expires = Infinity, ...auth }: Authenticated): Principal {
+  private principalOf(user: Authenticated): Principal {
+    let auth: Identity, expires: number;
     try {
+      ({ expires = Infinity, ...auth } = claimsOf(user) as Authenticated);
       checkIdentity(auth);
       if (typeof expires !== 'number')
         throw new TypeError('"expires" is a number of milliseconds since 1970');

@@ -40,6 +40,8 @@ interface Site extends CodeOrigin {
   readonly where: string;
   /** Undefined for a module, which outlives the nodes of its thread. */
   readonly supervisor?: SystemSupervisor;
+  /** Set with `hasConcurrentCalls`. It holds the beat at which the watchdog last interrupted a callback of this call. */
+  readonly call?: { beat?: number };
 }
 
 // The state of this thread, which all its nodes share.
@@ -96,7 +98,8 @@ export class SystemSupervisor implements Supervisor {
       return (value, about, stable) => {
         if (depth++ === 0) shared[BEAT]!++;
         try {
-          return context.run(site, enterEngine, handler, value, about, stable);
+          const own = supervised.hasConcurrentCalls ? { ...site, call: {} } : site;
+          return context.run(own, enterEngine, handler, value, about, stable);
         } finally {
           if (--depth === 0) shared[BEAT]!++;
         }
@@ -222,6 +225,11 @@ const interrupted: Interrupted = {
     const frames = interruptedFrames();
     const site = depth > 0 ? context.getStore() : siteOf(frames);
     if (site === undefined || milliseconds < site.supervised.handlerTimeout) return false;
+    // The time may have been spent on other calls. An endless loop is still there when the watchdog returns.
+    if (depth === 0 && site.call !== undefined && site.call.beat !== shared[BEAT]) {
+      site.call.beat = shared[BEAT]!;
+      return false;
+    }
     const where = depth > 0 ? site.where : `a callback of ${site.where}`;
     const seconds = (milliseconds / 1000).toFixed(1);
     const own = frames.filter((frame) => originOf(frame) === 'foreign');
