@@ -24,6 +24,18 @@ describe('a view of a client', () => {
     await watching(c, copy.who.watch())('ann');
     assert.equal(await view().withOptions({ timeout: 1000 }).who(), 'ann');
   });
+
+  it('keeps the user if "auth" is a getter of the options', async () => {
+    class Options {
+      constructor(readonly timeout: number) {}
+
+      get auth(): { id: string } {
+        return { id: 'ann' };
+      }
+    }
+    const c = await started([engine], { nodes: 1 });
+    assert.equal(await c.use(engine, 1).withOptions(new Options(1000)).who(), 'ann');
+  });
 });
 
 describe('an object with lazy properties', () => {

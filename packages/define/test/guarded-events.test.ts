@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { type CallHook, CallHooks, definePlugin, extend } from '@coterie/sdk';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { MAX_UNREAD_EVENTS } from '../dist/client/admission.js';
 import { Subscriptions } from '../dist/client/subscriptions.js';
 import { Watches } from '../dist/ring/live/watches.js';
 import type { Watcher } from '../dist/ring/queries.js';
+import { forbidden } from '../dist/handlers/invocation.js';
 import { Admitted, type WatchResult } from '../dist/wire/index.js';
 import { writeValue } from '../dist/wire/values.js';
 import { clubOf, collect, FORBIDDEN, refuseBanned } from './club.js';
-import { started } from './defined-engines.js';
+import { deployed, started } from './defined-engines.js';
 
 describe('The events of an engine with a guard', () => {
   let guardRuns = 0;
@@ -24,6 +26,7 @@ describe('The events of an engine with a guard', () => {
     c = await started([club, allowList], { nodes: 1 });
     await c.use(club).ban('eve');
   });
+  afterEach(() => mock.reset());
 
   it('reach a program and an admitted user from the start, and never a refused user', async () => {
     const client = c.use(club);
@@ -40,6 +43,7 @@ describe('The events of an engine with a guard', () => {
     const ann = client.withOptions({ auth: { id: 'ann' } });
     const heard: unknown[] = [];
     const withoutCallback: unknown[] = [];
+    mock.method(process, 'emitWarning', ({ code }: { code: string }) => withoutCallback.push(code));
     ann.on(
       'said',
       (text) => heard.push(text),
@@ -53,7 +57,13 @@ describe('The events of an engine with a guard', () => {
     }
     await client.ban('ann', false, 'third');
     await c.run(500);
-    assert.deepEqual([heard, withoutCallback], [['first', 'banned'], ['first']]);
+    assert.deepEqual(
+      [heard, withoutCallback],
+      [
+        ['first', 'banned'],
+        ['first', FORBIDDEN],
+      ],
+    );
     assert.deepEqual(bob, ['first', 'second', 'third']);
   });
 
@@ -94,6 +104,78 @@ describe('The events of an engine with a guard', () => {
     while (heard.length === 0) await admin.write('secret');
     assert.deepEqual(heard, [FORBIDDEN]);
   });
+
+  it("depend on the node's guard although the program's definition has none", async () => {
+    const client = c.use(clubOf(undefined));
+    const listen = (id: string): unknown[] => collect(client.withOptions({ auth: { id } }).events('said'));
+    const heard = [collect(client.events('said')), listen('ann'), listen('eve')];
+    await client.write('first');
+    await c.run(500);
+    heard.push(listen('bob'), listen('eve'));
+    await client.ban('ann', true, 'second');
+    await c.run(500);
+    assert.deepEqual(heard, [
+      ['first', 'second'],
+      ['first', FORBIDDEN],
+      [FORBIDDEN],
+      ['second'],
+      [FORBIDDEN],
+    ]);
+  });
+});
+
+describe("A listener whose program's definition has no guard", () => {
+  it('asks its node only while the code of that node has a guard', async () => {
+    const unguarded = clubOf(undefined);
+    const { c, install } = await deployed(unguarded);
+    const client = c.use(unguarded, 1);
+    const listen = (id: string): unknown[] => collect(client.withOptions({ auth: { id } }).events('said'));
+    const heard = [listen('ann'), listen('eve')];
+    const watches = mock.method(Watches.prototype, 'set');
+    const asked: boolean[] = [];
+    try {
+      for (const [at, code] of [unguarded, clubOf(refuseBanned), unguarded].entries()) {
+        watches.mock.resetCalls();
+        await install(code, [1]);
+        await client.ban('eve', true, `${at}`);
+        await c.run(500);
+        asked.push(watches.mock.callCount() > 0);
+      }
+    } finally {
+      mock.reset();
+    }
+    assert.deepEqual(heard, [
+      ['0', '1', '2'],
+      ['0', FORBIDDEN],
+    ]);
+    assert.deepEqual(asked, [false, true, false]);
+  });
+});
+
+describe('A listener whose guard depends on the time', () => {
+  it('ends within seconds of the end of its access, although nothing that the guard reads is written', async () => {
+    let start: number | undefined;
+    const club = clubOf(({ auth, now }) => {
+      if (now > (start ??= now) + auth['paidMs']) throw new Error('the subscription has ended');
+    });
+    const c = await started([club], { nodes: 1 });
+    const client = c.use(club);
+    await client.write('start');
+    // More users than one turn checks.
+    const heard = Array.from({ length: 300 }, (_, at) => {
+      const auth = { id: `${at}`, paidMs: at === 100 ? 3_600_000 : 15_000 };
+      return collect(client.withOptions({ auth }).events('said'));
+    });
+    for (const text of ['paid', 'unpaid']) {
+      await c.run(12_000);
+      await client.write(text);
+    }
+    await c.run(500);
+    assert.deepEqual(
+      heard,
+      heard.map((_, at) => ['paid', at === 100 ? 'unpaid' : FORBIDDEN]),
+    );
+  });
 });
 
 /** A simulated node runs a query at once, so these tests play the query thread themselves. */
@@ -103,6 +185,7 @@ describe('A listener whose guard runs in another thread', () => {
   let watches: Watches;
   let turn: () => void;
   let run: Watcher;
+  let connection: { behind: boolean };
 
   function begin(): void {
     turn();
@@ -130,7 +213,9 @@ describe('A listener whose guard runs in another thread', () => {
     });
     turn = timers[0]!;
     let receive: (result: WatchResult) => void;
-    const client = { dispatch: (_id: number, _codec: unknown, result: WatchResult) => receive(result) };
+    const dispatch = (_id: number, _codec: unknown, result: WatchResult): void => receive(result);
+    const client = { behind: false, dispatch };
+    connection = client;
     subscriptions = new Subscriptions();
     subscriptions.live.connected({
       on: (_id: number, _codec: unknown, handler: typeof receive) => (receive = handler),
@@ -138,7 +223,7 @@ describe('A listener whose guard runs in another thread', () => {
     } as never);
     subscriptions.on(
       'said',
-      { auth: { id: 'ann' }, filter: true, admission: 'listen' },
+      { auth: { id: 'ann' }, filter: true, admission: 'listen', isGuarded: true },
       (text) => heard.push(text),
       (error) => heard.push(Reflect.get(error, 'code')),
     );
@@ -169,6 +254,17 @@ describe('A listener whose guard runs in another thread', () => {
     begin();
     admit();
     assert.deepEqual(heard, ['new']);
+  });
+
+  it('ends with a ban while its connection is full, and so receives nothing when the ban is lifted', async () => {
+    const earlier = run;
+    connection.behind = true;
+    write('ann', 'ban');
+    begin();
+    assert.notEqual(run, earlier);
+    run.answer({ kind: 'answered', answer: forbidden('banned') });
+    await Promise.resolve();
+    assert.deepEqual(heard, [FORBIDDEN]);
   });
 
   it('fails if too many events wait', async () => {

@@ -5,8 +5,10 @@ import type { Identity } from '../definition/identity.js';
 export interface Receiver {
   readonly auth: Identity;
   readonly filter: EventFilter;
-  /** The query `LISTEN` for this user and event, if the engine has a guard. */
-  readonly admission?: string | undefined;
+  /** The query `LISTEN` for this user and event. */
+  readonly admission?: string;
+  /** Set if the program's definition has a guard. The node's definition may have one in any case. */
+  readonly isGuarded?: true | undefined;
 }
 
 type Index<T> = Map<string, Map<unknown, Set<T>>>;

@@ -22,6 +22,7 @@ import {
   encodeKeyedCommand,
   EventBatch,
   EventId,
+  Guarded,
   inBatches,
   isIdempotencyKey,
   Leave,
@@ -362,6 +363,8 @@ export class Caller {
     });
     link.on(EventId.emitted, EventBatch, ({ lines }) => subscriptions.receive(lines));
     link.on(EventId.missed, Missed, () => subscriptions.resync());
+    link.on(EventId.guarded, Guarded, () => subscriptions.setNodeHasGuard(true));
+    subscriptions.setNodeHasGuard(false);
     this.setLink(link);
     if (subscriptions.any) this.subscribe();
     this.flush();

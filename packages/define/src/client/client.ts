@@ -67,7 +67,7 @@ export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposabl
   /**
    * Calls `listener` for each future event with this name. Returns a function that removes the listener.
    * @param onError receives the error if the listener is permanently refused, for example by the guard. The listener is
-   * then removed.
+   * then removed. Without this callback, the guard's refusal becomes a warning of the process.
    * @throws Error if the event is unknown or is not exposed to the end user, unless `onError` is given
    */
   on<K extends keyof E & string>(
@@ -124,8 +124,8 @@ export function clientOn<D extends EngineDescription>(
       });
     }
     const filter = filterOf(engine.exposed, name);
-    const admission = engine.exposed?.guarded && withIdentity(identity, writeValue([LISTEN, name]));
-    if (filter !== undefined) return { auth, filter, admission };
+    const admission = withIdentity(identity, writeValue([LISTEN, name]));
+    if (filter !== undefined) return { auth, filter, admission, isGuarded: engine.exposed!.guarded };
     const message = `the event ${name} of ${engine.name} is not exposed to users`;
     throw withEffect(new CoterieError('COTERIE_E_CALL_FORBIDDEN', message), false);
   };
@@ -186,7 +186,8 @@ function checked(engine: string, given: CallOptions): ClientOptions {
   if (options.operator !== undefined && !isOperatorName(options.operator))
     throw invalidArgument(`${engine}: an operator has 1 to 100 printable ASCII characters, and no blanks`);
   // `auth: undefined` is refused: a missing user must not become a program with all rights.
-  if (!('auth' in options)) return options;
-  const identity = checkIdentity(options.auth);
+  // The copy in `options` lacks the getters of a class.
+  if (!('auth' in given)) return options;
+  const identity = checkIdentity(given.auth);
   return { ...options, auth: readValue(identity) as Identity, identity };
 }

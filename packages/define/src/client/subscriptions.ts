@@ -21,6 +21,7 @@ export class Subscriptions {
   private readonly listeners = new Map<string, Audience<Subscription>>();
   /** The listeners that depend on the guard, each with the function that stops asking it. */
   private readonly guarded = new Map<Subscription, readonly [Admission, () => void]>();
+  private nodeHasGuard = false;
   private readonly resyncs = new Set<() => void>();
   private readonly loops = new Map<EventQueue<unknown>, () => void>();
 
@@ -46,16 +47,19 @@ export class Subscriptions {
     const subscription = { receiver, listener, onError };
     if (!listeners.has(name)) listeners.set(name, new Audience());
     listeners.get(name)!.add(subscription);
-    if (receiver?.admission !== undefined) {
-      const admission = new Admission(
-        // The listener may remove itself while held events are released.
-        (payload) => void (this.guarded.has(subscription) && safely(listener, payload)),
-        (error) => this.refuse(name, subscription, error),
-      );
-      this.guarded.set(subscription, [admission, this.live.follow(receiver.admission, admission)]);
-    }
+    this.followGuard(name, subscription);
     this.changed();
     return () => this.remove(name, subscription);
+  }
+
+  /** Called with false for each new connection, and with true when its node announces a guard. */
+  setNodeHasGuard(hasGuard: boolean): void {
+    if (hasGuard === this.nodeHasGuard) return;
+    this.nodeHasGuard = hasGuard;
+    for (const [name, { all }] of this.listeners)
+      for (const subscription of all.keys())
+        if (this.needsGuard(subscription)) this.followGuard(name, subscription);
+        else this.leaveGuard(subscription);
   }
 
   onResync(listener: () => void): () => void {
@@ -85,7 +89,7 @@ export class Subscriptions {
     for (const line of text.split('\n')) {
       const [name, payload] = readValue(line) as [string, unknown];
       for (const subscription of this.listeners.get(name)?.receiversOf(payload) ?? [])
-        if (subscription.receiver?.admission === undefined) safely(subscription.listener, payload);
+        if (!this.needsGuard(subscription)) safely(subscription.listener, payload);
         else this.guarded.get(subscription)?.[0].offer(payload);
     }
   }
@@ -109,6 +113,28 @@ export class Subscriptions {
     this.changed = changed;
   }
 
+  private needsGuard({ receiver }: Subscription): boolean {
+    return receiver !== undefined && (this.nodeHasGuard || receiver.isGuarded === true);
+  }
+
+  private followGuard(name: string, subscription: Subscription): void {
+    if (!this.needsGuard(subscription) || this.guarded.has(subscription)) return;
+    const admission = new Admission(
+      // The listener may remove itself while held events are released.
+      (payload) => void (this.guarded.has(subscription) && safely(subscription.listener, payload)),
+      (error) => this.refuse(name, subscription, error),
+    );
+    this.guarded.set(subscription, [
+      admission,
+      this.live.follow(subscription.receiver!.admission!, admission),
+    ]);
+  }
+
+  private leaveGuard(subscription: Subscription): void {
+    this.guarded.get(subscription)?.[1]();
+    this.guarded.delete(subscription);
+  }
+
   /** Removes the listeners that have `onError`. The others stay, for a later connection. */
   private refuseListeners(reason: Error): void {
     for (const [name, { all }] of this.listeners)
@@ -118,12 +144,13 @@ export class Subscriptions {
 
   private refuse(name: string, subscription: Subscription, reason: Error): void {
     this.remove(name, subscription);
-    queueMicrotask(() => subscription.onError?.(reason));
+    // The end of a listener must not be silent, and one user's ban must not end the program.
+    const { onError = (error: Error): void => process.emitWarning(error) } = subscription;
+    queueMicrotask(() => onError(reason));
   }
 
   private remove(name: string, subscription: Subscription): void {
-    this.guarded.get(subscription)?.[1]();
-    this.guarded.delete(subscription);
+    this.leaveGuard(subscription);
     const audience = this.listeners.get(name);
     audience?.delete(subscription);
     if (audience?.all.size === 0) this.listeners.delete(name);

@@ -1,6 +1,6 @@
 import type { Client } from '@coterie/contract';
 import type { Emitted } from '../handlers/invocation.js';
-import { EventBatch, EventId, Missed, inBatches } from '../wire/index.js';
+import { EventBatch, EventId, Guarded, Missed, inBatches } from '../wire/index.js';
 
 interface EmittingStep {
   readonly events: readonly Emitted[];
@@ -13,7 +13,12 @@ export class Listeners {
   private readonly names = new Map<Client, ReadonlySet<string>>();
   private readonly steps = new Set<EmittingStep>();
 
+  constructor(private readonly hasGuard = false) {}
+
   set(client: Client, names: readonly string[]): void {
+    // The client passes events on to end users, and its copy of the definition may lack the guard.
+    if (this.hasGuard && names.length > 0 && !this.names.has(client))
+      client.dispatch(EventId.guarded, Guarded, undefined);
     if (names.length === 0) this.names.delete(client);
     else this.names.set(client, new Set(names));
   }

@@ -11,6 +11,7 @@ export const EventId = {
   watched: 5,
   deferred: 6,
   fenced: 7,
+  guarded: 8,
 } as const;
 
 /** The answers to commands with consecutive numbers. */
@@ -95,6 +96,9 @@ export const EventBatch = inSlots<EventBatch>(
 
 /** The client may have missed events. */
 export const Missed = Signal;
+
+/** The node's code has a guard. This notice precedes the first event, and a client of 0.1.11 ignores it. */
+export const Guarded = Signal;
 
 /**
  * Stands for the last successful result on this connection, even if the live query that it was sent to has ended. Only a

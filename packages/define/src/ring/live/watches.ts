@@ -9,6 +9,7 @@ import { detached } from '../../storage/page.js';
 import { Admitted, isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
 import { Outlet, type Recipient } from './outlet.js';
+import { Rechecks } from './rechecks.js';
 import { cover, isCovered, type KeyInterval } from '../../handlers/read-set.js';
 
 /** The limits for one engine on one node. */
@@ -88,6 +89,7 @@ export class Watches {
   private chars = 0;
   private readonly turn: Timer;
   private readonly retry: Timer;
+  private readonly rechecks: Rechecks<Watch>;
 
   constructor(
     private readonly ports: Ports,
@@ -98,6 +100,7 @@ export class Watches {
       if (source.isCurrent()) this.resume();
       if (this.postponed.size > 0) this.retry.start(RETRY_MS);
     });
+    this.rechecks = new Rechecks(ports.Timers, (watch, done) => this.recheck(watch, done));
   }
 
   set(client: Client, request: WatchRequest): void {
@@ -125,6 +128,7 @@ export class Watches {
     };
     const subscriber = { outlet, number, readsRepeats, watch, digest: undefined };
     this.byLine.set(line, watch);
+    if (watch.isAdmission) this.rechecks.add(watch);
     watch.subscribers.add(subscriber);
     outlet.add(subscriber);
     this.count++;
@@ -206,7 +210,8 @@ export class Watches {
       const served: Subscriber[] = [];
       for (const subscriber of watch.subscribers)
         if (!isCurrent) this.postpone(subscriber);
-        else if (subscriber.outlet.admits(subscriber)) served.push(subscriber);
+        // A guard takes no turns, because it would miss a ban that is lifted while it waits.
+        else if (watch.isAdmission || subscriber.outlet.admits(subscriber)) served.push(subscriber);
         else this.passOver(subscriber);
       if (served.length === 0) continue;
       watch.phase = 'running';
@@ -221,6 +226,18 @@ export class Watches {
         answer: (outcome) => this.answered(watch, served, outcome),
       });
     }
+  }
+
+  /** This run holds no events back, so it only decides whether the guard needs an ordinary run. */
+  private recheck(watch: Watch, done: () => void): void {
+    this.source.ask(watch.line, false, {
+      began: () => undefined,
+      read: () => undefined,
+      answer: (outcome) => {
+        done();
+        if (outcome.kind !== 'answered' || outcome.answer !== Admitted.yes) this.invalidate(watch);
+      },
+    });
   }
 
   private begin(watch: Watch): void {
@@ -257,7 +274,8 @@ export class Watches {
     const { outlet, watch } = subscriber;
     const digest = this.digestOf(answer);
     if (digest === subscriber.digest) return outlet.endTurn(subscriber);
-    if (!outlet.hasRoomFor(subscriber)) return this.passOver(subscriber);
+    const isRefusal = watch.isAdmission && !isSuccess(answer);
+    if (!isRefusal && !outlet.hasRoomFor(subscriber)) return this.passOver(subscriber);
     if (!isSuccess(answer)) {
       this.end(subscriber);
       return outlet.sendFailure(subscriber.number, answer);
@@ -303,6 +321,7 @@ export class Watches {
     this.track(watch, []);
     this.dirty.delete(watch);
     this.byLine.delete(watch.line);
+    this.rechecks.delete(watch);
   }
 }
 
