@@ -405,7 +405,7 @@ describe('An import', () => {
     });
 
     it('converts values as "coterie sql" prints them, and removes an optional field for a null', async () => {
-      const file = jsonLines({ _key: 'a', isValid: 0, lastSeen: null, place: '{"room":"y"}' });
+      const file = jsonLines({ _key: 'a', isValid: 0, lastSeen: null, place: '{"room":"y","rack":4}' });
       await tables.import('devices', file, MERGE);
       assert.deepEqual(await tables.rows('devices'), [
         { host: 'A1', isValid: false, place: { room: 'y', rack: 4 } },

@@ -72,6 +72,8 @@ export class Conversion {
   readonly meanings: CellMeanings;
   /** Whether a number may become a string, which needs the number's own digits. */
   readonly keepsDigits: boolean;
+  /** In a merge: the objects that were JSON text in the file, and those whose columns were all empty. */
+  readonly origins = new WeakMap<object, 'text' | 'emptyCells'>();
   private readonly unused: Set<string>;
   private readonly paths = new Map<string, readonly string[]>();
   private readonly cut = new Set<string>();
@@ -145,14 +147,15 @@ export class Conversion {
         throw new TypeError(
           `the columns ${group.map((each) => each.name).join(' and ')} fill the same field. Remove one of them`,
         );
+      const isEmpty = whole === undefined && group.every(({ cell }) => this.isNull(cell));
       // A merge must keep the fields of an object that have no column.
       const mayBeAbsent =
         source.isMerge !== true && (type.isOptional === true || type.types?.includes('null') === true);
       let value: unknown;
       if (whole !== undefined) value = this.ofCell(whole.cell, type, whole.name, source);
-      else if (mayBeAbsent && group.every(({ cell }) => this.isNull(cell)))
-        value = type.types?.includes('null') === true ? null : undefined;
+      else if (mayBeAbsent && isEmpty) value = type.types?.includes('null') === true ? null : undefined;
       else value = this.ofColumns(group, type, depth + 1, source);
+      if (isEmpty && source.isMerge === true) this.origins.set(value as object, 'emptyCells');
       if (value !== undefined || source.isMerge === true) object[name] = value;
     }
     return object;
@@ -180,10 +183,12 @@ export class Conversion {
     const isEmptyText = text === '' && takesText;
     if (isEmptyText && (isQuoted || this.meanings.hasNullWord)) return '';
     if (types?.includes('null') === true) return null;
-    if (isOptional === true) return undefined;
+    if (mayLack(type, source)) return undefined;
     if (isEmptyText) return '';
     if (types === undefined) return null;
-    const message = `the field "${path}" is ${text === '' ? 'empty' : 'null'}, and the schema requires a value. Fill it in, or make the field optional`;
+    const remedy =
+      isOptional === true ? ', because a merge applies no default' : ', or make the field optional';
+    const message = `the field "${path}" is ${text === '' ? 'empty' : 'null'}, and the schema requires a value. Fill it in${remedy}`;
     return failed(new FieldError(message, message, path), text, source);
   }
 
@@ -194,9 +199,9 @@ export class Conversion {
     try {
       const result = this.scalar(value as string | number | bigint, type, path, source);
       // A cell, or a column of SQLite, can hold JSON, whose own parts are converted in turn.
-      return typeof result === 'object' && result !== null
-        ? this.withParts(result, type, path, { ...source, separator: undefined })
-        : result;
+      if (typeof result !== 'object' || result === null) return result;
+      if (source.isMerge === true && !(result instanceof Date)) this.origins.set(result, 'text');
+      return this.withParts(result, type, path, { ...source, separator: undefined });
     } catch (error) {
       if (!(error instanceof TextError)) throw error;
       const digits = digitsOf(value);
@@ -228,7 +233,7 @@ export class Conversion {
       const own = fields?.get(name) ?? items;
       const result = this.converted(field, own, path === '' ? given : `${path}.${given}`, source);
       const isAbsent =
-        isForeign && result === null && own.isOptional === true && own.types?.includes('null') === false;
+        isForeign && result === null && mayLack(own, source) && own.types?.includes('null') === false;
       if (isAbsent || name !== given) delete object[given];
       if (!isAbsent) object[name] = result;
       else if (source.isMerge === true) object[name] = undefined;
@@ -310,6 +315,11 @@ export class Conversion {
     };
     return dateOf(text, { isUtc: type === 'utc', onCut: isNamed || cutsTimes === true ? onCut : undefined });
   }
+}
+
+/** A merge that removed a field with a default would replace the stored value with that default. */
+function mayLack({ isOptional, hasDefault }: ValueType, { isMerge }: Source): boolean {
+  return isOptional === true && !(isMerge === true && hasDefault === true);
 }
 
 /** Throws the error, unless the source collects its faults. */

@@ -8,6 +8,7 @@ import { Conversion } from './conversion.js';
 import type { Input } from './files.js';
 import { CopyError, LineError } from './json-values.js';
 import type { KindCheck } from './kind-check.js';
+import { MergeCheck } from './merge-check.js';
 import { Progress, rerunAdvice, rowsText } from './progress.js';
 import { rowBatches, type NumberedRow } from './row-batches.js';
 import { StoredKinds } from './stored-kinds.js';
@@ -88,14 +89,23 @@ async function* checkedBatches(
   const isDryRun = flags['dry-run'] === true;
   const conversion = new Conversion(rowType, namedTypes, { meanings, cutsTimes: flags['cut-times'], warn });
   const stored = new StoredKinds(kinds.samples, rowType, namedTypes);
+  const merge = flags.merge === true ? new MergeCheck(rowType, namedTypes, conversion.origins) : undefined;
+  const keyFields = flags.key?.map((name) => conversion.pathOf(name).join('.')) ?? [];
+  const hasOwnKey = merge !== undefined && keyFields.join() !== declaredKey?.join();
+  const foreign = hasOwnKey ? kinds.foreignKeyField(keyFields) : undefined;
+  if (foreign !== undefined)
+    throw importError([
+      `the field "${foreign}" is not the key of ${table}, or not that part of it, and --merge finds rows only by their keys. Give each line its row's key, as in the column _key of "coterie sql"`,
+    ]);
   const warnAt = (line: number, message: string): void => warn(`${input.name}, line ${line}: ${message}`);
-  const checked = (row: NumberedRow): NumberedRow => {
+  const checked = (row: NumberedRow, mergeFaults: readonly LineError[] = []): NumberedRow => {
     const { line, key, faults: known = [] } = row;
     const anyKey = flags['any-key'] === true;
     const isNew = ({ field = '' }: LineError): boolean =>
       !known.some((fault) => fault.field === field) && !(anyKey && flags.key?.includes(field) === true);
     const faults = [...known, ...stored.faultsOf(row).filter(isNew)];
-    const keyFault = anyKey ? undefined : kinds.keyFault(key);
+    faults.push(...mergeFaults.filter(({ field }) => !faults.some((fault) => fault.field === field)));
+    const keyFault = anyKey ? undefined : kinds.keyFault(key, hasOwnKey && keyFields.length > 0);
     const hint = flags.key === undefined ? '' : '. --type converts the field with the key';
     if (keyFault !== undefined) faults.unshift(new LineError(line, keyFault + hint));
     if (faults.length > 0 && !isDryRun) throw faults[0]!;
@@ -120,7 +130,8 @@ async function* checkedBatches(
     onBadRow: isDryRun ? (...errors) => badRows.add(...errors) : undefined,
   })) {
     await stored.search(admin, table, batch);
-    yield batch.map(checked);
+    const mergeFaults = await merge?.run(admin, table, batch);
+    yield batch.map((row) => checked(row, mergeFaults?.get(row)));
   }
   if (badRows.count === 0)
     for (const name of conversion.unusedNames)

@@ -22,6 +22,7 @@ export class KindCheck {
   readonly samples: TableRow[] = [];
   private readonly kinds = new Map<string, string>();
   private readonly storedKeys = new Set<string>();
+  private declaresKey = false;
   private hasSample = false;
   /** The last row whose parts were compared. */
   private compared: TableRow | undefined;
@@ -34,17 +35,33 @@ export class KindCheck {
     for (const row of await Promise.all(items.map(({ key }) => admin.get(table, key))))
       if (row !== undefined) check.samples.push(row);
     for (const row of check.samples) check.learn(row);
-    // A table that declares its key checks each key itself, and its stored keys may be the wrong ones.
-    if ((await describedTable(admin, table))?.key === undefined)
-      for (const { key } of items) check.storedKeys.add(keyKindOf(key));
+    check.declaresKey = (await describedTable(admin, table))?.key !== undefined;
+    for (const { key } of items) check.storedKeys.add(keyKindOf(key));
     return check;
   }
 
-  /** Returns why a key does not belong into the table. A range of the table's own keys would never find its row. */
-  keyFault(key: unknown): string | undefined {
+  /**
+   * Returns why a key does not belong into the table. A range of the table's own keys would never find its row.
+   * @param isSought whether the key only finds a row, so that the table never checks it
+   */
+  keyFault(key: unknown, isSought = false): string | undefined {
+    // A table that declares its key checks each key itself, and its stored keys may be the wrong ones.
+    if (this.declaresKey && !isSought) return undefined;
     const kind = keyKindOf(key);
     if (this.storedKeys.size === 0 || this.storedKeys.has(kind)) return undefined;
     return `the key is ${kind}, and in the table's rows ${[...this.storedKeys].join(' or ')}. Correct the key, or add --any-key if the table is meant to have such keys too`;
+  }
+
+  /** Returns the first of these fields whose value in a stored row is not that row's key, or that part of it. */
+  foreignKeyField(fields: readonly string[]): string | undefined {
+    return fields.find((field, at) =>
+      this.samples.some(({ key, row }) => {
+        const value: unknown = kindOf(row) === 'an object' ? Reflect.get(row as object, field) : undefined;
+        const part: unknown = fields.length > 1 && Array.isArray(key) ? key[at] : key;
+        // A table may store the row with the id 7 under the key "7".
+        return value !== undefined && String(value) !== String(part);
+      }),
+    );
   }
 
   /**

@@ -183,7 +183,7 @@ function jsonRow(
     // A key has its type already. So has an exported row, perhaps from a time when its fields had other types.
     if (isMarked)
       row = { ...row, key: withoutMarks(row.key), row: isExport ? withoutMarks(row.row) : row.row };
-    if (!isExport) row = { ...row, row: conversion.ofJson(row.row, { isMarked, faults }) };
+    if (!isExport) row = { ...row, row: conversion.ofJson(row.row, { isMarked, isMerge, faults }) };
   } else {
     // Extended JSON may mark further numbers.
     const source = { isForeign: true, isMarked: true, isMerge, faults };

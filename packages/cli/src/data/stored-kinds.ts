@@ -7,7 +7,7 @@ import type { NumberedRow } from './row-batches.js';
 /** Each search may scan the whole table, and the rows of a file may have any number of field names. */
 const MAX_SEARCHES = 16;
 /** The type in `--type` that produces each kind. */
-const TYPES: Readonly<Record<string, string>> = {
+export const TYPES: Readonly<Record<string, string>> = {
   'a string': 'string',
   'a number': 'number',
   'a bigint': 'bigint',
@@ -16,7 +16,7 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** What the stored rows have at one path. */
-class Place {
+export class Place {
   readonly kinds = new Set<string>();
   readonly fields = new Map<string, Place>();
   items: Place | undefined;
@@ -98,10 +98,10 @@ export class StoredKinds {
   }
 }
 
-function typeOfField({ fields, items = {} }: ValueType, name: string): ValueType {
+export function typeOfField({ fields, items = {} }: ValueType, name: string): ValueType {
   return fields?.get(name) ?? items;
 }
 
-function fieldsOf(value: unknown): [string, unknown][] {
+export function fieldsOf(value: unknown): [string, unknown][] {
   return typeof value === 'object' && kindOf(value) === 'an object' ? Object.entries(value!) : [];
 }

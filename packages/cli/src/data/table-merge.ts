@@ -9,7 +9,7 @@ import { isTooLarge, repeatedValues, type ImportOptions } from './table-import.j
 /** So many rows are underway, so that their transactions share a round of the ring and a write to the disks. */
 const WRITE_WINDOW = 250;
 /** Each read first waits until the node is current, and many of these waits at once slow each other down. */
-const READ_WINDOW = 20;
+export const READ_WINDOW = 20;
 /** The ring waits while the node reads these rows. */
 const COUNTED_KEYS = 50;
 
@@ -112,7 +112,7 @@ function reasonOf(error: unknown): string {
 }
 
 /** @throws the error of the first item that has failed, once nothing is underway */
-async function inWindows<T>(
+export async function inWindows<T>(
   items: readonly T[],
   size: number,
   work: (item: T) => Promise<void>,

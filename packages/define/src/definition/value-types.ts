@@ -31,7 +31,9 @@ export function valueTypeOf(schema: ArgumentSchema): ValueType {
 function ownType(part: Part, below: (part: Part) => ValueType): ValueType {
   const fields = Array.from(part.fields ?? [], ([name, field]): [string, ValueType] => [
     name,
-    { ...below(field), isOptional: !demands(part, name) || defaultOf(field) !== undefined },
+    defaultOf(field) === undefined
+      ? { ...below(field), isOptional: !demands(part, name) }
+      : { ...below(field), isOptional: true, hasDefault: true },
   ]);
   // A pattern gives some fields another type.
   const items = arrayItemOf(part) ?? (part.patterns ? undefined : part.rest);
@@ -48,7 +50,8 @@ function union(branches: readonly ValueType[]): ValueType {
       ({ fields, items }) => fields?.get(name) ?? items ?? (fields ? [] : UNKNOWN),
     );
     const isOptional = objects.some(({ fields }) => fields?.get(name)?.isOptional ?? true);
-    return [name, { ...union(found), isOptional }];
+    const hasDefault = found.some((type) => type.hasDefault === true);
+    return [name, { ...union(found), isOptional, ...(hasDefault && { hasDefault }) }];
   };
   const items = branches
     .filter(({ types }) => types!.includes('array') || types!.includes('object'))
