@@ -257,7 +257,7 @@ describe('A comparison of unlike types in SQL', () => {
       "total = '7' AND price < '10.0' AND items NOT IN ('1', '3', '4', NULL) IS NULL",
       "code = 17 AND code IN (16, 17, 18) AND code > items AND zip = '01234' AND CAST(zip AS INTEGER) > 9",
       "paid AND paid = true AND paid = 1 AND hash = x'01' AND substr(hash, 1) = x'01'",
-      "created > strftime('%s', '2020-01-01') AND created = unixepoch(due) * 1000",
+      "created / 1e3 > 1 * strftime('%s', '2020-01-01') AND total < strftime('%s', '2020-01-01') AND created = unixepoch(due) * 1000",
       "meta -> 'count' ->> '$' = 3 AND meta ->> 0 IS NULL AND meta ->> 'it''s' IS NULL AND meta ->> 'at' > '2030-01-31'",
       "meta ->> 'count' = 3 AND indexed IS NULL AND coalesce(indexed, 'none') = 'none'",
     ])
@@ -313,6 +313,140 @@ describe('A comparison of unlike types in SQL', () => {
 
   it('is found after an empty statement', () => {
     assert.throws(() => t.ask("; SELECT 1 FROM t WHERE paid = 'true'"), /holds booleans/);
+  });
+});
+
+describe('The items of json_each in SQL', () => {
+  let t: Table;
+  before(async () => {
+    const lines = [{ price: 3, tags: ['a'] }, { price: 12 }];
+    const row = { ids: [7, 8], codes: ['7'], days: [DUE], mixed: [9, 'a'], lines, byId: { 7: 1 } };
+    t = await tableOf([{ ...row, code: '7', id: 7, meta: { ids: [7], name: 'x', count: 3 } }]);
+  });
+  const having = (json: string, test: string): unknown[] =>
+    t.find(`EXISTS (SELECT 1 FROM json_each(${json}) WHERE ${test})`);
+
+  it('are not compared with another type', () => {
+    for (const [json, test] of [
+      ['ids', "value = '7'"],
+      ['ids', "atom IN ('7', '8', '9')"],
+      ['ids', 'value = code'],
+      ['codes', 'value > 5'],
+      ['days', "value > '2030-01-31 18:00'"],
+      ['mixed', 'value > 5'],
+      ['byId', 'key = 7'],
+      ['lines', "value ->> 'price' > '5'"],
+      ["meta, '$.ids'", "value = '7'"],
+      ["meta -> 'ids'", "value = '7'"],
+      ["meta ->> 'ids'", "value = '7'"],
+    ] as const)
+      assert.throws(() => having(json, test), /cannot compare .*of json_each\(t\./, `${json} ${test}`);
+    assert.throws(() => t.find("'7' IN (SELECT value FROM json_each(ids))"), /cannot compare/);
+    assert.throws(
+      () => t.ask("SELECT 1 FROM t, json_each(lines) a, json_each(a.value, '$.tags') b WHERE b.value = 1"),
+      /cannot compare/,
+    );
+  });
+
+  it('are compared if the types fit, or if the statement can select them', () => {
+    for (const [json, test] of [
+      ['ids', 'value = 7 AND value = t.id AND key = 0'],
+      ['codes', "value = '7' AND value = t.id AND value = code"],
+      ['days', "datetime(value) > '2030-01-31 11:00:00'"],
+      ['mixed', 'value = 9'],
+      ['mixed', "type = 'integer' AND value > 5"],
+      ['mixed', "typeof(value) = 'integer' AND value > 5"],
+      ['meta', "key = 'count' AND value > 2"],
+      ['meta', "CASE WHEN type = 'array' THEN value ->> 0 END = 7"],
+      ['byId', "key = '7' AND key = t.id"],
+      ['lines', "value ->> 'price' > 5"],
+      ["meta, '$.' || 'ids'", 'value = 7'],
+      ["'[1]'", 'value = 1'],
+    ] as const)
+      assert.deepEqual(having(json, test), [0], `${json} ${test}`);
+    assert.deepEqual(t.find('id IN (SELECT value FROM json_each(codes))'), [0]);
+    assert.deepEqual(t.find("json_extract(meta, '$.count', '$.name') = '[3,\"x\"]'"), [0]);
+  });
+});
+
+describe('The date functions of SQL', () => {
+  let t: Table;
+  before(async () => {
+    const times = { seconds: DUE.getTime() / 1000, born: new Date('1980-01-01'), ttl: 30 * 86_400_000 };
+    t = await tableOf([{ ...ORDER, ...times, log: { at: DUE.getTime() } }]);
+  });
+
+  it('do not mix seconds with milliseconds', () => {
+    for (const condition of [
+      "created > unixepoch('now', '-1 day')",
+      "strftime('%s', 'now') < created",
+      "coalesce(created, 0) > CAST(strftime('%s') AS INTEGER) - 7 * 86400",
+      "log ->> 'at' BETWEEN unixepoch('2030-01-01') AND unixepoch('2031-01-01')",
+      '(SELECT max(created) FROM t) > unixepoch()',
+      'unixepoch() - created > 60',
+      'seconds > 1000 * (unixepoch() - 60)',
+      'unixepoch(due) * 1000 > unixepoch()',
+    ])
+      assert.throws(() => t.find(condition), /cannot mix .* since 1970/, condition);
+    for (const value of ["date(created, 'unixepoch')", "date(seconds, 'unixepoch'), date(seconds)"])
+      assert.throws(() => t.ask(`SELECT ${value} FROM t`), /returns NULL for .* since 1970/, value);
+    for (const condition of [
+      "created = unixepoch(due) * 1000 AND seconds = unixepoch(due) AND seconds = strftime('%s', due)",
+      'created / 1000.0 = unixepoch(due) AND created > seconds AND total < unixepoch()',
+      'unixepoch(due) * 1000 - ttl < created AND (unixepoch(due) - seconds) * 1000 < ttl',
+      'iif(created > 1e11, created / 1e3, created) = unixepoch(due)',
+      "date(seconds, 'unixepoch') = date(due) AND strftime('%Y', seconds, 'auto') = '2030'",
+    ])
+      assert.deepEqual(t.find(condition), [0], condition);
+  });
+
+  it('order the texts of seconds only if these have one length', () => {
+    for (const sql of [
+      "SELECT strftime('%s', born) < strftime('%s', due) FROM t",
+      "SELECT strftime('%s', due) > strftime('%s', '1999-01-01') FROM t",
+      "SELECT strftime('%s', due) > strftime('%s', due, '-40 years') FROM t",
+      "SELECT max(strftime('%s', born)) FROM t",
+      "SELECT 1 FROM t ORDER BY strftime('%s', born)",
+    ])
+      assert.throws(() => t.ask(sql), /wrong order.*unixepoch/, sql);
+    for (const condition of [
+      "strftime('%s', due) > strftime('%s', '2020-01-01', '-1 day')",
+      "strftime('%s', born) = strftime('%s', '1980-01-01') AND strftime('%s', born) < seconds",
+      "strftime('%s', due) - strftime('%s', born) > 0",
+    ])
+      assert.deepEqual(t.find(condition), [0], condition);
+  });
+
+  it('refuse a literal for which they return NULL', () => {
+    for (const value of [
+      "due > datetime('now', '-1 week')",
+      "date(due, name, 'start of week')",
+      "strftime('%Y', due, '1day')",
+      "datetime(seconds, 'localtime', 'unixepoch')",
+      'date(due, 7)',
+      "strftime('%b', due)",
+      "date('yesterday')",
+      "unixepoch( '31/01/2030')",
+      'date(1896091200)',
+      "timediff(due, 'today')",
+    ])
+      assert.throws(() => t.ask(`SELECT ${value} FROM t`), /returns NULL because of/, value);
+    for (const value of [
+      "datetime(due, '-7 days', 'start of month', 'weekday 1', '+01:30', 'localtime', 'utc', 'subsec')",
+      "date(due, '+1 month', 'floor', '+' || items || ' days', '+0001-02-03')",
+      "date(1896091200, 'unixepoch', '+1 day')",
+      'date(2462533.5)',
+      "time('12:00')",
+      "strftime('%G-%V %%', 'NOW')",
+      "timediff(due, '2030-01-01')",
+      "(SELECT count(date(d)) FROM (SELECT due AS d FROM t UNION ALL SELECT 'total' FROM t) WHERE date(d) NOTNULL)",
+    ])
+      assert.notEqual(t.ask(`SELECT ${value} FROM t`).values[0], null, value);
+  });
+
+  it('are needed to calculate with a nested date, or with the text of a time', () => {
+    for (const value of ["(meta ->> 'at') - 1", 'sent - noted', "unixepoch() - '2030-01-01'"])
+      assert.throws(() => t.ask(`SELECT ${value} FROM t`), /cannot calculate/, value);
   });
 });
 

@@ -4,8 +4,8 @@ import { isNumber, layoutOf } from './forms.js';
 import { ARITHMETIC, mayBeWhole, type Comparison, type Program, type Source } from './program.js';
 
 const SUMS = /^(sum|avg|total)$/;
-const DATE_FUNCTIONS = /^(date|time|datetime|julianday|unixepoch|strftime|timediff)$/;
-const EPOCH_MODIFIER = /'(unixepoch|auto|julianday)'/i;
+export const DATE_FUNCTIONS = /^(date|time|datetime|julianday|unixepoch|strftime|timediff)$/;
+export const EPOCH_MODIFIER = /'(unixepoch|auto|julianday)'/i;
 const DISTANT = 'years before 0 or after 9999';
 
 /**
@@ -22,11 +22,13 @@ export function checkProgram({ columns, comparisons, operations }: Program, sql:
   for (const comparison of comparisons) warnings.push(...checkComparison(comparison, isTested));
   for (const { name, operands } of operations) {
     const calculates = ARITHMETIC.test(name) || SUMS.test(name);
-    // GROUP BY sorts too, but any order serves it.
-    const orders = name === 'min' || name === 'max' || (name === 'Sort' && /\border\s+by\b/i.test(sql));
+    const orders = isOrdering(name, sql);
+    // Some of the strings in a column may only happen to look like times.
+    const times = operands.filter((value) => value.every(({ form }) => layoutOf(form))).flat();
     for (const source of operands.flat()) {
       if (source.form === 'huge' && (calculates || orders) && !isTested(source)) throw hugeError(source);
-      if ((source.form === 'date' || isComputedTime(source)) && calculates && !isTested(source))
+      const isTime = source.form === 'date' || isComputedTime(source) || times.includes(source);
+      if (isTime && calculates && !isTested(source))
         throw usage(
           `cannot calculate with ${source.name}. Convert each date to seconds with unixepoch(), or write datetime(x, '+1 day')`,
         );
@@ -55,6 +57,11 @@ export function checkProgram({ columns, comparisons, operations }: Program, sql:
     }
   }
   return [...new Set(warnings)];
+}
+
+/** GROUP BY sorts too, but any order serves it. */
+export function isOrdering(operation: string, sql: string): boolean {
+  return operation === 'min' || operation === 'max' || (operation === 'Sort' && /\border\s+by\b/i.test(sql));
 }
 
 /** @param isTested whether the statement asks for the type of each value, and so can leave out the unlike ones */

@@ -2,12 +2,14 @@
  * Follows the values of a statement through the program that EXPLAIN shows (https://sqlite.org/opcode.html), to learn
  * what it compares and calculates. Instructions differ between versions of SQLite, which is why its version is pinned.
  */
+import { attempt } from '@coterie/sdk/internal';
 import { startOf } from '../graphemes.js';
 import type { CopiedTable } from './engine-copy.js';
-import { formOf, formOfText, nameOf, type Form } from './forms.js';
+import { formOfText, nameOf, type Form } from './forms.js';
 import { INSTANTS, INVALID_DATE } from './instants.js';
 import { quoted, quotedText } from './names.js';
 import type { Sqlite, SqlValue } from './sqlite.js';
+import { ITEM_COLUMNS, StoredValues, originOf, type Origin, type Unit } from './stored-values.js';
 import type { Column } from './table-copy.js';
 
 /** One possible origin of a value. */
@@ -16,10 +18,16 @@ export interface Source {
   /** Describes the origin in a message. */
   readonly name: string;
   readonly column?: Column;
-  /** The name of the column's table, unless the value is only a part of the column's. */
-  readonly table?: string;
+  /** Present if the value is stored, or is a part of a stored one. */
+  readonly origin?: Origin;
   /** Present if the statement contains the value. */
   readonly constant?: string;
+  /** Whether the value is calculated only from constants. */
+  readonly isFixed?: boolean;
+  /** Present if the value is a time that comes from `unixepoch` or `strftime('%s')`. */
+  readonly unit?: Unit | undefined;
+  /** Whether the values are texts of numbers that may differ in length. */
+  readonly isUneven?: boolean;
 }
 
 /** Empty if the value is always NULL. */
@@ -35,11 +43,19 @@ export interface Comparison {
   readonly hasInstants: boolean;
 }
 
+export interface Operation {
+  /** The name of a function in lower case, of an instruction such as `Divide`, `ToNumber` for a CAST, or `Sort` for the keys of a sort. */
+  readonly name: string;
+  readonly operands: readonly Value[];
+  /** The arguments of a function, as far as they are literals. */
+  readonly literals?: readonly (string | undefined)[];
+}
+
 export interface Program {
   readonly columns: Set<Column>;
   readonly comparisons: Comparison[];
-  /** `name` is that of a function in lower case, of an instruction such as `Divide`, `ToNumber` for a CAST, or `Sort` for the keys of a sort. */
-  readonly operations: { readonly name: string; readonly operands: readonly Value[] }[];
+  readonly operations: Operation[];
+  readonly stored: StoredValues;
 }
 
 type Instruction = readonly [
@@ -95,7 +111,7 @@ const RESULTS: readonly (readonly [functions: RegExp, form: Form])[] = [
     'real',
   ],
   [
-    /^(lower|upper|[lr]?trim|replace|printf|format|concat(_ws)?|group_concat|string_agg|hex|quote|char|typeof|->)$/,
+    /^(lower|upper|[lr]?trim|replace|printf|format|concat(_ws)?|group_concat|string_agg|hex|quote|char|typeof)$/,
     'text',
   ],
   [/^(time|current_time|timediff)$/, 'words'],
@@ -132,7 +148,9 @@ export function programOf(sqlite: Sqlite, tables: readonly CopiedTable[], sql: s
 
 class Tracer {
   private readonly cursors = new Map<number, Cursor>();
-  private readonly nestedValues = new Map<string, Value>();
+  private readonly stored: StoredValues;
+  /** EXPLAIN names a virtual table only by its address. */
+  private readonly jsonEach: SqlValue | undefined;
   private program!: Program;
   private registers: Registers = new Map();
 
@@ -141,11 +159,16 @@ class Tracer {
     private readonly sqlite: Sqlite,
     private readonly tablesByRoot: ReadonlyMap<unknown, CopiedTable | undefined>,
     private readonly hasFractions: boolean,
-  ) {}
+  ) {
+    this.stored = new StoredValues(sqlite);
+    // A table of the engine may hide the function.
+    const probe = attempt(() => sqlite.explain("SELECT 1 FROM json_each('1')"));
+    this.jsonEach = probe?.find(([, name]) => name === 'VOpen')?.[5];
+  }
 
   /** Visits each instruction once. Where paths join, a register has the sources of them all. */
   trace(instructions: readonly Instruction[]): Program {
-    this.program = { columns: new Set(), comparisons: [], operations: [] };
+    this.program = { columns: new Set(), comparisons: [], operations: [], stored: this.stored };
     this.registers = new Map();
     const arriving = new Map<number, Registers>();
     const coroutineEnds = new Map<number, number>();
@@ -203,7 +226,7 @@ class Tracer {
         return this.set(p3, computed('text'));
       case 'Function':
       case 'PureFunc':
-        return this.set(p3, this.call(text, this.values(p2, 2), false));
+        return this.set(p3, this.call(text, this.values(p2, 2), false, this.literals(p2, p1)));
       case 'AggStep':
         return this.set(p3, this.call(text, this.values(p2, p5), true));
       case 'AggValue':
@@ -237,8 +260,21 @@ class Tracer {
           cursor?.register === undefined ? cursor?.fields : registers.get(cursor.register)?.record;
         return this.set(p3, fields === undefined ? computed('any') : (fields[p2] ?? []));
       }
-      case 'VColumn':
-        return this.set(p3, computed('any'));
+      case 'VOpen':
+        return void (p4 === this.jsonEach && cursors.set(p1, { fields: [], key: [] }));
+      case 'VFilter': {
+        const [[count] = [], json = [], path] = this.values(p3 + 1, 3);
+        return void (
+          cursor && (cursor.fields = this.stored.items(json, count?.constant === '2' ? path : undefined))
+        );
+      }
+      case 'VColumn': {
+        const [, value = []] = cursor?.fields ?? [];
+        // The other columns, such as `key` and `type`, can select the items of one type.
+        if (ITEM_COLUMNS[p2] !== 'value' && ITEM_COLUMNS[p2] !== 'atom')
+          program.operations.push({ name: 'typeof', operands: [value] });
+        return this.set(p3, cursor?.fields[p2] ?? computed('any'));
+      }
       case 'Sort':
       case 'SorterSort':
         return void program.operations.push({
@@ -265,7 +301,7 @@ class Tracer {
     else if (ARITHMETIC.test(name)) {
       const operands = [this.get(p2), this.get(p1)];
       program.operations.push({ name, operands });
-      this.set(p3, numberFrom(operands));
+      this.set(p3, calculated(name, operands));
     } else if (INTEGER_IN_P2.test(name)) this.set(p2, computed('integer'));
     else if (INTEGER_IN_P3.test(name)) this.set(p3, computed('integer'));
   }
@@ -294,24 +330,42 @@ class Tracer {
   }
 
   /** EXPLAIN does not show the number of a scalar function's arguments, so a second counts only where one is required. */
-  private call(signature: string, operands: readonly Value[], isAggregate: boolean): Value {
+  private call(
+    signature: string,
+    operands: readonly Value[],
+    isAggregate: boolean,
+    literals: readonly (string | undefined)[] = [],
+  ): Value {
     const name = signature.slice(0, signature.lastIndexOf('(')).toLowerCase();
     const [first = [], second] = operands;
     const isChoice = name === 'min' || name === 'max';
     this.program.operations.push({
       name,
       operands: (isChoice && !isAggregate) || name === 'strftime' || name === 'timediff' ? operands : [first],
+      literals,
     });
     const result = (...forms: Form[]): Value =>
       forms.flatMap((form) => computed(form, `the result of ${name}(), ${kindOf(form)}`));
-    if (name === '->>' || name === 'json_extract') return this.nested(name, first, second ?? []);
+    if (/^(->>?|json_extract)$/.test(name))
+      // With several paths, `json_extract` returns a list.
+      return (
+        this.stored.nested(name, first, literals.length > 2 ? [] : (second ?? [])) ??
+        computed(name === '->' ? 'text' : 'any')
+      );
     if (isChoice) return union(first, second);
     if (/^(nullif|(first|last|nth)_value)$/.test(name)) return first;
     if (/^(sum|abs|ceil(ing)?|floor|trunc)$/.test(name))
       return result(...numberFrom([first]).map(({ form }) => form));
     if (/^substr(ing)?$/.test(name))
       return result(first.some(({ form }) => form === 'bytes' || form === 'any') ? 'any' : 'text');
-    if (name === 'unixepoch') return result(this.hasFractions ? 'real' : 'integer');
+    if (name === 'unixepoch')
+      return [{ ...result(this.hasFractions ? 'real' : 'integer')[0]!, unit: 'seconds' }];
+    if (name === 'strftime' && literals[0] === '%s') {
+      const [, time = originOf(second), ...modifiers] = literals;
+      const isKnown = time !== undefined && modifiers.every((modifier) => modifier !== undefined);
+      const isUneven = isKnown && this.stored.hasUnevenSeconds(time, modifiers);
+      return [{ ...result('digits')[0]!, unit: 'seconds', isUneven }];
+    }
     if (name === 'datetime' || name === 'current_timestamp')
       return result(this.hasFractions ? 'text' : 'time 0000-00-00 00:00:00');
     if (name === 'strftime' && first.length === 1 && first[0]!.constant !== undefined) {
@@ -321,27 +375,11 @@ class Tracer {
     return result(RESULTS.find(([functions]) => functions.test(name))?.[1] ?? 'any');
   }
 
-  /** Reads a path of a JSON column in all rows, to learn the forms of its values. */
-  private nested(name: string, json: Value, paths: Value): Value {
-    const [{ table, column } = {} as Source] = json;
-    const [{ constant, form: pathForm } = {} as Source] = paths;
-    const isKnown = column && table !== undefined && constant !== undefined && paths.length === 1;
-    if (!isKnown || json.some((each) => each.column !== column || each.form !== 'json'))
-      return computed('any');
-    const path = pathForm === 'integer' ? constant : quotedText(constant);
-    const call = `${quoted(name)}(${quoted(column.name)}, ${path})`;
-    const sql = `SELECT ${call} FROM ${quoted(table)}`;
-    if (!this.nestedValues.has(sql)) {
-      const forms = new Set<Form>();
-      for (const [value = null] of this.sqlite.rows(this.sqlite.prepare(sql).statement!))
-        if (value !== null) forms.add(formOf(value, value));
-      const origin = `${table}.${column.name} ->> ${path}`;
-      this.nestedValues.set(
-        sql,
-        [...forms].map((form) => ({ form, name: `${origin}, which holds ${nameOf(form)}`, column })),
-      );
-    }
-    return this.nestedValues.get(sql)!;
+  /** @param mask has a bit for each argument that is the same in all rows */
+  private literals(first: number, mask: number): (string | undefined)[] {
+    return this.values(first, 32 - Math.clz32(mask)).map((value, at) =>
+      (mask >> at) & 1 && value.length === 1 && value[0]!.form !== 'bytes' ? value[0]!.constant : undefined,
+    );
   }
 
   private get(register: number): Value {
@@ -372,14 +410,36 @@ function kindOf(form: Form): string {
 }
 
 function fieldsOf({ name, columns }: CopiedTable): Value[] {
-  return columns.map((column) =>
-    column.forms.map((form) => ({
-      form: column.type === 'REAL' ? 'real' : form,
-      name: `${name}.${column.name}, which holds ${nameOf(form)}`,
+  return columns.map((column) => {
+    const label = `${name}.${column.name}`;
+    const origin = {
+      from: quoted(name),
+      expression: `${quoted(name)}.${quoted(column.name)}`,
+      label,
       column,
-      table: name,
-    })),
-  );
+    };
+    return column.forms.map((form) => ({
+      form: column.type === 'REAL' ? 'real' : form,
+      name: `${label}, which holds ${nameOf(form)}`,
+      column,
+      origin,
+    }));
+  });
+}
+
+/** A time keeps its unit if constants shift it, and the factor 1000 turns seconds into milliseconds. */
+function calculated(name: string, operands: readonly Value[]): Value {
+  const [left, right] = operands.map((value) => (value.length === 1 ? value[0] : undefined));
+  const isFixed = (source: Source | undefined): boolean => source?.isFixed ?? source?.constant !== undefined;
+  const [time, other] = isFixed(left) && name !== 'Subtract' ? [right, left] : [left, right];
+  const isShifted = (name === 'Add' || name === 'Subtract') && isFixed(other);
+  const isScaled = name === 'Multiply' && time?.unit === 'seconds' && Number(other?.constant) === 1000;
+  const unit = isShifted ? time?.unit : isScaled ? 'milliseconds' : undefined;
+  return numberFrom(operands).map((source) => ({
+    ...source,
+    unit,
+    isFixed: isFixed(left) && isFixed(right),
+  }));
 }
 
 function numberFrom(operands: readonly Value[]): Value {
@@ -394,7 +454,9 @@ function affinityOf(letter = ''): Comparison['affinity'] {
 
 function cast(value: Value, affinity: string): Value {
   const forms: Record<string, Form> = { A: 'bytes', B: 'text', D: 'integer', E: 'real' };
-  return affinity in forms ? computed(forms[affinity]!) : numberFrom([value]);
+  const unit = value.length === 1 ? value[0]!.unit : undefined;
+  const result = affinity in forms ? computed(forms[affinity]!) : numberFrom([value]);
+  return result.map((source) => ({ ...source, unit }));
 }
 
 function unionOfFields(a: readonly Value[], b: readonly Value[] = []): Value[] {

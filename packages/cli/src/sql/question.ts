@@ -6,6 +6,7 @@ import { checkProgram } from './program-check.js';
 import { programOf, textName, type Program } from './program.js';
 import type { Sqlite, SqlValue, Statement } from './sqlite.js';
 import { declareColumns } from './table-copy.js';
+import { checkTimes } from './time-check.js';
 
 /** The result is held in memory, and a recursive statement may have no end. */
 const MAX_RESULT_BYTES = 256 * 1024 * 1024;
@@ -40,7 +41,9 @@ export function answerOf(
   if (parameters > 0)
     throw usage('the statement has a parameter, such as ? or $name: write its value instead');
   const program = programOf(sqlite, copy.tables, sql);
-  for (const warning of checkProgram(program, sql)) warn(warning);
+  const warnings = checkProgram(program, sql);
+  checkTimes(sqlite, program, sql);
+  for (const warning of warnings) warn(warning);
   const rows: SqlValue[][] = [];
   let bytes = 0;
   for (const row of sqlite.rows(statement)) {
