@@ -1,7 +1,8 @@
 /* Finds the places in a statement at which SQLite would give a wrong result without an error. */
 import { usage } from '../engines/defined-engine.js';
 import { isNumber, layoutOf } from './forms.js';
-import { ARITHMETIC, mayBeWhole, type Comparison, type Program, type Source } from './program.js';
+import { ARITHMETIC, mayBeWhole, type Comparison, type Program } from './program.js';
+import type { Source } from './sources.js';
 
 const SUMS = /^(sum|avg|total)$/;
 export const DATE_FUNCTIONS = /^(date|time|datetime|julianday|unixepoch|strftime|timediff)$/;

@@ -8,30 +8,10 @@ import type { CopiedTable } from './engine-copy.js';
 import { formOfText, nameOf, type Form } from './forms.js';
 import { INSTANTS, INVALID_DATE } from './instants.js';
 import { quoted, quotedText } from './names.js';
+import type { Source, Value } from './sources.js';
 import type { Sqlite, SqlValue } from './sqlite.js';
-import { ITEM_COLUMNS, StoredValues, originOf, type Origin, type Unit } from './stored-values.js';
+import { ITEM_COLUMNS, StoredValues, originOf } from './stored-values.js';
 import type { Column } from './table-copy.js';
-
-/** One possible origin of a value. */
-export interface Source {
-  readonly form: Form;
-  /** Describes the origin in a message. */
-  readonly name: string;
-  readonly column?: Column;
-  /** Present if the value is stored, or is a part of a stored one. */
-  readonly origin?: Origin;
-  /** Present if the statement contains the value. */
-  readonly constant?: string;
-  /** Whether the value is calculated only from constants. */
-  readonly isFixed?: boolean;
-  /** Present if the value is a time that comes from `unixepoch` or `strftime('%s')`. */
-  readonly unit?: Unit | undefined;
-  /** Whether the values are texts of numbers that may differ in length. */
-  readonly isUneven?: boolean;
-}
-
-/** Empty if the value is always NULL. */
-export type Value = readonly Source[];
 
 export interface Comparison {
   readonly left: Value;

@@ -2,24 +2,11 @@
 import { attempt } from '@coterie/sdk/internal';
 import { formOf, nameOf, type Form } from './forms.js';
 import { quoted, quotedText } from './names.js';
-import type { Source, Value } from './program.js';
+import type { Origin, Source, Unit, Value } from './sources.js';
 import type { Sqlite } from './sqlite.js';
-import type { Column } from './table-copy.js';
 
 /** The first columns of `json_each`. */
 export const ITEM_COLUMNS = ['key', 'value', 'type', 'atom'];
-
-/** What a number counts since 1970. */
-export type Unit = 'seconds' | 'milliseconds';
-
-/** `SELECT expression FROM from` returns the values. */
-export interface Origin {
-  readonly from: string;
-  readonly expression: string;
-  /** Describes the values in a message. */
-  readonly label: string;
-  readonly column: Column;
-}
 
 export class StoredValues {
   private readonly nestedValues = new Map<string, Value>();

@@ -3,9 +3,9 @@ import { usage } from '../engines/defined-engine.js';
 import { isNumber } from './forms.js';
 import { quotedText } from './names.js';
 import { DATE_FUNCTIONS, EPOCH_MODIFIER, isOrdering } from './program-check.js';
-import { textName, type Operation, type Program, type Source, type Value } from './program.js';
+import { textName, type Operation, type Program } from './program.js';
+import type { Source, Unit, Value } from './sources.js';
 import type { Sqlite } from './sqlite.js';
-import type { Unit } from './stored-values.js';
 
 const SAMPLE = '2030-01-15 12:00';
 
