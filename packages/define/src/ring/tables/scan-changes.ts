@@ -1,7 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { dropDerived, named, rowPrefix, type Catalog, type CatalogTable } from '../../definition/catalog.js';
 import { outlineOf, requirementsOf } from '../../definition/outline.js';
-import { abandonedDefaults, defaultsToRecord } from '../../definition/recorded-defaults.js';
+import {
+  abandonedDefaults,
+  defaultsToRecord,
+  withRecordedDefaults,
+} from '../../definition/recorded-defaults.js';
 import {
   NO_SCHEMA,
   SCAN_SIGNATURE,
@@ -80,7 +84,7 @@ function addScan(schema: TableSchema, current: CatalogTable): TableChange | unde
       ...{ id: catalog.nextIndexId++, auxiliaryId: catalog.nextIndexId++ },
       ...(isUnproven(current, schema) && { isUnproven: true }),
       ...(mayLose && { renames }),
-      ...(hasIndexedDefault(schema) && { defaults: 'storing' }),
+      ...(hasIndexedDefault(schema) && storing(schema, table)),
     };
     beginPass(writes, table, scan);
     (table.derived ??= []).push(scan);
@@ -164,7 +168,16 @@ function storeDefaults(
     peers.lacking(({ tables }) => named(tables, name)?.digest === digest).length === 0;
   if (!hasIndexedDefault(schema) && !isRolledOut()) return undefined;
   return (table, writes) =>
-    beginPass(writes, table, Object.assign(scanOf(table, digest)!, { defaults: 'storing' }));
+    beginPass(writes, table, Object.assign(scanOf(table, digest)!, storing(schema, table)));
+}
+
+/** The values are noted even for an empty table, because an undo may put its rows back. */
+function storing(schema: TableSchema, table: CatalogTable): Pick<Scan, 'defaults' | 'storedDefaults'> {
+  const { shape, fit } = withRecordedDefaults(schema, table);
+  return {
+    defaults: 'storing',
+    storedDefaults: fit!.defaults.map(({ path, json }) => ({ path, json, shape })),
+  };
 }
 
 function recordDefaults(schema: TableSchema, current: CatalogTable, scan?: Scan): TableChange | undefined {

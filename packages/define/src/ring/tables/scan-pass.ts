@@ -1,6 +1,5 @@
 import { attempt } from '@coterie/contract';
 import { named, type Catalog, type CatalogTable } from '../../definition/catalog.js';
-import { withRecordedDefaults } from '../../definition/recorded-defaults.js';
 import { scanOf, type PossibleRename, type Scan } from '../../definition/scans.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 import { entryValues, firstPending, pendingPrefix, setEntry } from '../../handlers/derived-entries.js';
@@ -116,12 +115,6 @@ function check(
   if (result === POSTPONED) return false;
   batch.alter(({ tables }) => {
     const copy = scanOf(named(tables, table.name)!, scan.derivation)!;
-    if (copy.defaults !== undefined)
-      copy.storedDefaults = withRecordedDefaults(schema, table).fit!.defaults.map(({ path, json }) => ({
-        path,
-        json,
-        shape: schema.shape,
-      }));
     if (typeof result !== 'string') {
       const error = describe(result.error).message.slice(0, MAX_ERROR_CHARS);
       const { cursor = '', rows = 0 } = scan.backfill ?? {};
