@@ -106,7 +106,7 @@ describe('The reader of an archive', () => {
     await assert.rejects(at(250), literally('gap from ', 200, ' to ', 400));
     await assert.rejects(at(450), /lacks a backup or some writes/);
     assert.deepEqual(await at(200), [100, 200]);
-    assert.deepEqual(await since(0), [100, 200, { from: 200, to: 300 }, 400, 500]);
+    assert.deepEqual(await since(0), [100, 200, { from: 200, to: 400 }, 400, 500]);
     await (await founded(2)).chunk(commitsAfter('1.100', 200, 300, 400));
     assert.deepEqual(
       [await at(250), await at(450)],
@@ -118,10 +118,45 @@ describe('The reader of an archive', () => {
     assert.deepEqual(await since(0), [100, 200, 300, 400, 500]);
   });
 
+  it('ends a gap where a node has announced its position, for the state as for the changes', async () => {
+    const written = await founded();
+    await written.chunk(commitsAfter(NO_POSITION, 100));
+    await written.chunk(announcement('2.200', 300));
+    await written.chunk(commitsAfter('2.200', 400));
+    await assert.rejects(at(250), literally('gap from ', 100, ' to ', 300));
+    assert.deepEqual([await since(0), await since(300)], [[100, { from: 100, to: 300 }, 400], [400]]);
+  });
+
+  it('does not take an engine for idle whose log has ended long before that of another engine', async () => {
+    await (await founded()).chunk(commitsAfter(NO_POSITION, 100));
+    await (await founded(1, '90-1', 'busy')).chunk(commitsAfter(NO_POSITION, 100, 3_600_000));
+    assert.deepEqual(await at(70_000), [100]);
+    await assert.rejects(at(600_000), literally('ends at ', 100, '.* move ', join(folder, 'db')));
+  });
+
+  it('says that a log is damaged if a line hides the later chunks, but not if its last chunk is incomplete', async () => {
+    const written = await founded();
+    const log = await written.chunk(commitsAfter(NO_POSITION, 100));
+    const offset = readFileSync(log).length;
+    for (const [follows, time] of [
+      ['1.100', 200],
+      ['2.200', 300],
+    ] as const)
+      await written.chunk(commitsAfter(follows, time));
+    const bytes = readFileSync(log);
+    for (const end of [offset + 5, offset + 40]) {
+      writeFileSync(log, bytes.subarray(0, end));
+      assert.deepEqual([await at(LATEST), remarks], [[100], []]);
+    }
+    writeFileSync(log, bytes.fill('#', offset, offset + 1));
+    await at(LATEST);
+    assert.deepEqual(remarks, [`${log} is damaged at byte ${offset}.`]);
+  });
+
   it('refuses a moment before its files begin, if the engine existed then', async () => {
     await (await founded()).chunk(commitsAfter('5.100', 200));
     await assert.rejects(at(150), literally('begins at ', 200));
-    assert.deepEqual(await since(50), [{ from: undefined, to: 100 }, 200]);
+    assert.deepEqual(await since(50), [{ from: undefined, to: 200 }, 200]);
     assert.deepEqual(await since(150), [200]);
   });
 
@@ -185,7 +220,7 @@ describe('The reader of an archive', () => {
     assert.match(remarks.join('\n'), /backup cannot be used[^]*log is damaged at byte 0/);
     damage(logs[0]!);
     await assert.rejects(at(250), literally('gap from ', 100, ' to ', 300));
-    assert.deepEqual(await since(0), [100, { from: 100, to: 200 }, 300]);
+    assert.deepEqual(await since(0), [100, { from: 100, to: 300 }, 300]);
   });
 
   it('reports a gap for a file that expires while it is being read', async () => {
@@ -196,7 +231,7 @@ describe('The reader of an archive', () => {
     const parts = (await open()).textsSince('db', 0);
     await parts.next();
     rmSync(expiring);
-    assert.deepEqual((await parts.next()).value, { from: 100, to: 200 });
+    assert.deepEqual((await parts.next()).value, { from: 100, to: 300 });
     assert.deepEqual(remarks, []);
   });
 

@@ -12,8 +12,9 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { open, readFile, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { mock } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answerReader } from '../dist/archive/answer.js';
 import { contentsOf, timeInName } from '../dist/archive/files.js';
@@ -144,6 +145,25 @@ describe('The archive', () => {
     await node.settle();
     assert.deepEqual(await node.texts(), ['later']);
     assert.equal(backups(node).length, 1);
+  });
+
+  it('adds no file for each attempt while its volume is full, and then catches up', async () => {
+    const node = await used();
+    const before = node.files;
+    await using handle = await open(import.meta.filename);
+    const full = mock.method(Object.getPrototypeOf(handle) as FileHandle, 'appendFile', () =>
+      Promise.reject(Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })),
+    );
+    try {
+      ring.write('later');
+      for (let second = 0; second < 5; second++)
+        await assert.rejects(node.archive.engines.get('shop')!.flush(), { code: 'ENOSPC' });
+      assert.deepEqual(node.files, before);
+    } finally {
+      full.mock.restore();
+    }
+    await node.settle();
+    assert.deepEqual(await node.texts(), ['first', 'later', 'secret']);
   });
 
   describe('of a node that was away', () => {

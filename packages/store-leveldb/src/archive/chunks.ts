@@ -62,8 +62,14 @@ export function bodyOf(chunk: Buffer): Buffer | undefined {
   return chunk.toString('latin1', space + 1, end) === `${checksum}` ? body : undefined;
 }
 
-/** Yields the chunks of a log without checking them. The log ends at its first incomplete chunk. */
-export async function* chunksIn(file: string): AsyncGenerator<Chunk, void> {
+/**
+ * Yields the chunks of a log without checking them. The log ends at its first incomplete chunk.
+ * @param damaged receives the offset of a line that is complete but malformed, and so hides the rest of the log
+ */
+export async function* chunksIn(
+  file: string,
+  damaged?: (offset: number) => void,
+): AsyncGenerator<Chunk, void> {
   await using handle = await open(file);
   const { size } = await handle.stat();
   const buffer = Buffer.allocUnsafe(WINDOW_BYTES);
@@ -71,7 +77,9 @@ export async function* chunksIn(file: string): AsyncGenerator<Chunk, void> {
   for (let offset = 0; offset < size;) {
     if (offset + MAX_LINE_BYTES > end && end < size)
       [start, end] = [offset, offset + (await handle.read(buffer, 0, WINDOW_BYTES, offset)).bytesRead];
-    const chunk = chunkAt(buffer.subarray(offset - start, end - start), file, offset);
+    const rest = buffer.subarray(offset - start, end - start);
+    const chunk = chunkAt(rest, file, offset);
+    if (chunk === undefined && rest.includes('\n')) damaged?.(offset);
     if (chunk === undefined || (offset += chunk.bytes) > size) return;
     yield chunk;
   }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { open } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFolder } from '../folders.js';
 import { bytesOf, encodeChunk, splitChunks, type Chunk, type LoggedCommit } from './chunks.js';
@@ -156,8 +156,14 @@ export class CommitLog {
     this.tails.delete(kind);
     await using handle = await open(tail.file, 'a', 0o600);
     if ((await handle.stat()).size !== tail.size) throw new Error(`${tail.file} was deleted or changed`);
-    await handle.appendFile(bytes);
-    await handle.datasync();
+    try {
+      await handle.appendFile(bytes);
+      await handle.datasync();
+    } catch (error) {
+      // A full volume would otherwise gain a file with each attempt.
+      if (tail.size === 0) await rm(tail.file, { force: true });
+      throw error;
+    }
     if (tail.size === 0) await syncFolder(this.folder);
     for (const chunk of splitChunks(bytes, tail.file, tail.size)!) this.index(chunk);
     tail.size += bytes.length;

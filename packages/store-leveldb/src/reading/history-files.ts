@@ -13,6 +13,7 @@ export class HistoryFiles {
   /** The chunks that were damaged, or whose files have expired. */
   readonly lost: Chunk[] = [];
   private readonly lostBases = new Set<string>();
+  private readonly remarks = new Set<string>();
 
   constructor(
     readonly engine: string,
@@ -33,7 +34,11 @@ export class HistoryFiles {
     const lost = new Set(this.lost.map(placeOf));
     for (const folder of this.folders)
       for (const log of (await filesIn(folder)).logs)
-        await eachChunk(log, (chunk) => (lost.size > 0 && lost.has(placeOf(chunk))) || visitor(chunk));
+        await eachChunk(
+          log,
+          (chunk) => (lost.size > 0 && lost.has(placeOf(chunk))) || visitor(chunk),
+          (offset) => this.damaged(log, offset),
+        );
   }
 
   async chunks(isNeeded: (chunk: Chunk) => boolean): Promise<Chunk[]> {
@@ -46,7 +51,7 @@ export class HistoryFiles {
   async commits(chunk: Chunk): Promise<LoggedCommit[]> {
     const commits = await commitsOf(chunk).catch((error: unknown) => (ignoreMissing(error), null));
     if (commits) return commits;
-    if (commits === undefined) this.remark(`${chunk.file} is damaged at byte ${chunk.offset}.`);
+    if (commits === undefined) this.damaged(chunk.file, chunk.offset);
     return this.reject(chunk);
   }
 
@@ -68,6 +73,12 @@ export class HistoryFiles {
       this.lostBases.add(file);
       throw new Unusable();
     }
+  }
+
+  private damaged(file: string, offset: number): void {
+    const text = `${file} is damaged at byte ${offset}.`;
+    if (!this.remarks.has(text)) this.remark(text);
+    this.remarks.add(text);
   }
 }
 

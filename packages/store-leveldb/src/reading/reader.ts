@@ -28,6 +28,9 @@ export interface ReaderOptions {
   readonly remark: (text: string) => void;
 }
 
+/** A node notes about once a minute that an engine is idle. After twice as long, it has ceased to archive the engine. */
+const MAX_SILENCE_MS = 120_000;
+
 type Found = readonly [HistoryFiles, Finding];
 
 /** Reads what all nodes have written into an archive. Its methods throw a RangeError that says what is missing. */
@@ -172,7 +175,8 @@ export class ArchiveReader {
     const all = this.historiesOf(engine);
     if (!(await this.isUnique(all, latest))) throw await this.severalHistories(all, false);
     const hasLatest = this.node === undefined && all.length === 1;
-    throw new RangeError(`${end}. Give that time${hasLatest ? ', or "latest"' : ''}`);
+    const others = `, or "latest". For a backup of the other engines, move ${this.folder}/${engine} away`;
+    throw new RangeError(`${end}. Give that time${hasLatest ? others : ''}`);
   }
 
   /** Returns the histories that have a state for the moment, with those states. */
@@ -213,10 +217,11 @@ export class ArchiveReader {
       return own.problem === undefined && countOf(position) >= countOf(own.position ?? NO_POSITION);
     }
     if (moment === LATEST) return true;
+    if (moment > time + MAX_SILENCE_MS) return false;
     const hasBegunSince = ([, each]: Found): boolean =>
       each.kind === 'ended' ? each.time > time : each.kind === 'held' || each.kind === 'unknown';
     if (found.some(hasBegunSince)) return false;
-    // An idle engine writes no log. The logs of the other engines show that its nodes were still archiving.
+    // Between those notes, the logs of the other engines show that its nodes were still archiving.
     const until = Math.min(...found.map(([, each]) => (each.kind === 'later' ? each.time : Infinity)));
     for (const other of this.histories.filter(({ engine }) => engine !== files.engine)) {
       if (parseInt(other.history, 10) > moment) continue;

@@ -2,7 +2,7 @@ import type { Chunk } from '../archive/chunks.js';
 import { NO_POSITION, countOf, finder, timeOf } from '../archive/positions.js';
 import { Unusable, type HistoryFiles } from './history-files.js';
 
-/** The archive lacks the commits after `from`, up to and including `to`. Without `from`, it begins at `to`. */
+/** The archive lacks commits between its entries at these two times. Without `from`, it begins at `to`. */
 export interface Gap {
   readonly from: number | undefined;
   readonly to: number;
@@ -55,13 +55,16 @@ function stepsTo(chunks: readonly Chunk[], target: string, since: number, done: 
       continue;
     }
     let before: Chunk | undefined;
+    // The gap ends where the state is known again, so that `--at` names the same end.
+    let to: number | undefined;
     for (const each of chunks) {
+      if (each.follows === position) to = Math.min(to ?? Infinity, each.firstTime);
       const isEarlier = countOf(each.position) < countOf(position) && each.lastTime <= timeOf(position);
       const lead =
         each.lastTime - (before?.lastTime ?? 0) || countOf(each.position) - countOf(before?.position ?? '0');
       if (isEarlier && lead > 0) before = each;
     }
-    steps.push({ from: before?.lastTime, to: timeOf(position) });
+    steps.push({ from: before?.lastTime, to: Math.max(to ?? 0, timeOf(position)) });
     position = before?.position ?? NO_POSITION;
   }
   return steps;
