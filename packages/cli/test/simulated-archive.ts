@@ -20,11 +20,17 @@ import { undoCalls, type UndoRequest } from '../dist/archive/undo-calls.js';
 const bytesOf = ({ buffer, byteOffset, byteLength }: DataView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
+function unnamed(commit: Commit): Commit {
+  const header = (line: string): string => JSON.stringify((JSON.parse(line) as unknown[]).slice(0, 4));
+  return { ...commit, text: commit.text.replace(/^[^\n]+/, header) };
+}
+
 /** The engine, or the version of it that each node runs. */
 type Code = EngineDefinition | ((node: number) => EngineDefinition);
 
 export interface ListedRow {
   readonly id: string;
+  readonly time: string;
   readonly command: string;
   readonly user: string | null;
   readonly table: string;
@@ -38,8 +44,12 @@ export class SimulatedArchive {
   readonly c: SimulatedCluster;
   /** What the last undo has printed. */
   output = '';
+  /** How many calls the last listing could not judge. */
+  doubts = 0;
   /** The commits in this period count as missing. */
   gap: Gap | undefined;
+  /** Says which of the commits from now on lose their notes, as if release 0.1.11 had made them. */
+  isUnnamed: (commit: Commit) => boolean = () => false;
   private readonly commits = new Map<string, Commit>();
   private tip = '';
   private server!: StreamServer;
@@ -52,7 +62,7 @@ export class SimulatedArchive {
     const hook: CommitHook = {
       follow: () => (commit) => {
         if (commit.follows === commit.position || this.commits.has(commit.position)) return;
-        this.commits.set((this.tip = commit.position), commit);
+        this.commits.set((this.tip = commit.position), this.isUnnamed(commit) ? unnamed(commit) : commit);
       },
     };
     const plugin = definePlugin({ provides: [extend(CommitHooks, { useValue: hook })] });
@@ -154,7 +164,9 @@ export class SimulatedArchive {
     const selection = new Selection(flags);
     const changes = changesSince(this, this.engine.name, selection.since, () => undefined);
     let text = '';
-    for await (const part of listChanges(changes, { selection, names, json, ...only })) text += part;
+    this.doubts = 0;
+    const onDoubt = (): void => void this.doubts++;
+    for await (const part of listChanges(changes, { selection, names, json, onDoubt, ...only })) text += part;
     return text;
   }
 

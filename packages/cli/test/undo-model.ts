@@ -286,6 +286,7 @@ export class ModelledHistory {
     const isComplete = await site.undo({ since, command });
     await using client = this.clientOn(1);
     assert.deepEqual(await client.all(), this.rows, site.output);
-    assert.equal(isComplete, !staying.some(isChosen), site.output);
+    const hasDoubts = !this.isNamed(3) && site.output.includes('cannot tell whether');
+    assert.equal(isComplete, !staying.some(isChosen) && !hasDoubts, site.output);
   }
 }

@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import readline from 'node:readline/promises';
 import { mock } from 'node:test';
 import { inspect } from 'node:util';
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError, CsError, f64 } from '@coterie/sdk';
 import {
   defineEngine,
   identity,
@@ -13,7 +13,10 @@ import {
   type TableType,
 } from '@coterie/sdk/define';
 import { z } from 'zod';
-import { SimulatedArchive } from './simulated-archive.js';
+import { SimulatedArchive, type ListedRow } from './simulated-archive.js';
+
+/** The request of `coterie clock --reset`. */
+const RESET_CLOCK = 8;
 
 type Row = Record<string, unknown>;
 type Name = 'rows' | 'people' | 'stats';
@@ -254,6 +257,30 @@ describe('coterie undo', function () {
     assert.deepEqual(await db.all('stats'), {});
   });
 
+  it('does not claim to be complete if an unnamed call of the period may be one of the chosen calls', async () => {
+    await db.bad('rows', numbers({ a: 2 }));
+    const until = await site.mark();
+    site.isUnnamed = () => true;
+    await db.bad('rows', numbers({ b: 2 }));
+    site.isUnnamed = () => false;
+    assert.equal(await site.undo({ since, until, command: 'bad', 'dry-run': true }), true, site.output);
+    assert.equal(await site.undo({ since, 'dry-run': true }), true, site.output);
+    assert.equal(await site.undo({ since, command: '?', 'dry-run': true }), true, site.output);
+    assert.equal(await site.undo({ since, command: 'bad' }), false);
+    assert.match(site.output, /cannot tell whether 1 call named "\?"/);
+    const doubtsOf = async (flags: object, key: string): Promise<number> => (
+      await site.list({ since, ...flags }, true, { table: 'rows', key }),
+      site.doubts
+    );
+    assert.deepEqual(
+      [await doubtsOf({ user: 'eve' }, 'b'), await doubtsOf({ user: 'eve' }, 'a'), await doubtsOf({}, 'b')],
+      [1, 0, 0],
+    );
+    await assert.rejects(site.undo({ since, user: 'eve' }), /no such call/);
+    assert.match(site.output, /cannot tell whether 1 call named "\?"/);
+    await holds({ a: 1, b: 2, c: 1 });
+  });
+
   describe('of a call that has cancelled a running job', () => {
     let starts: number;
     let finish: () => void;
@@ -282,15 +309,29 @@ describe('coterie undo', function () {
           assert.match(site.output, /1 \(mail\) is not scheduled again, because it was already running/);
         });
 
-    it('schedules a job again that had yet to begin', async () => {
-      await db.lease('next', 30_000, 'mail');
+    for (const isUnnamed of [false, true])
+      it(`schedules a job again that had yet to begin, if the call has ${isUnnamed ? 'no' : 'a'} name`, async () => {
+        await db.lease('next', 30_000, 'mail');
+        const from = await site.mark();
+        site.isUnnamed = () => isUnnamed;
+        await Promise.all([db.release('job'), db.release('next')]);
+        finish();
+        await site.undo({ since: from });
+        assert.match(site.output, /Cannot take back 1 timer:[^]*Put back 2 rows and 1 timer/);
+        await site.c.run(35_000);
+        assert.equal(starts, 2);
+      });
+
+    it('does not start a job again that an unnamed batch has completed, and lists it', async () => {
       const from = await site.mark();
-      await Promise.all([db.release('job'), db.release('next')]);
+      site.isUnnamed = () => true;
       finish();
+      await site.c.run(1000);
       await site.undo({ since: from });
-      assert.match(site.output, /Cannot take back 1 timer:[^]*Put back 2 rows and 1 timer/);
-      await site.c.run(35_000);
-      assert.equal(starts, 2);
+      await site.c.run(45_000);
+      assert.equal(starts, 1);
+      await site.undo({ since });
+      assert.match(site.output, /1 \(mail\) has run/);
     });
   });
 
@@ -454,6 +495,14 @@ describe('coterie undo', function () {
       await undoesTo('de');
     });
 
+    for (const isIndexed of [false, true])
+      it(`does so if the table was empty when it got a default ${isIndexed ? 'with' : 'without'} an index`, async () => {
+        await db.bad('people', numbers({ q: null, r: null }));
+        const first = table(livingIn('de'));
+        await deploy(isIndexed ? first.index('land') : first, table(livingIn('us')));
+        await undoesTo('de');
+      });
+
     it('does so for a default that a migration has stored', async () => {
       const upper = { ...SAME, up: (row: Row) => ({ ...row, land: String(row['land']).toUpperCase() }) };
       await deploy(
@@ -499,6 +548,38 @@ describe('coterie undo', function () {
     await site.c.run(70_000);
     await holds({ a: 1, b: 1, c: 1 });
   });
+
+  for (const isReset of [false, true])
+    it(`refuses a period without an end if the time of the engine ${isReset ? 'was' : 'is'} ahead`, async () => {
+      const { c } = site;
+      const DAY_MS = 86_400_000;
+      const clock = mock.method(Date, 'now', () => Math.floor(c.wall) + (isReset ? 2 * DAY_MS : 0));
+      try {
+        c.stepClock(1, DAY_MS);
+        await c.run(5000);
+        await db.good('rows', numbers({ a: 2 }));
+        since = await site.mark();
+        c.stepClock(1, -DAY_MS);
+        await c.run(5000);
+        if (isReset) {
+          const operator = c.node(1).connect(FIRST.service);
+          let outcome: number | undefined;
+          operator.onFrame = ({ error }) => void (outcome = error);
+          operator.request(RESET_CLOCK, f64, -DAY_MS);
+          await c.runUntil(() => outcome !== undefined);
+          assert.equal(outcome, CsError.OK);
+        }
+        await db.bad('rows', numbers({ b: 2 }));
+        await assert.rejects(site.undo({ since }), /the time of the engine was ahead.*--until/);
+        const [{ time }] = (await site.changes({ command: 'bad' })) as [ListedRow];
+        assert.equal(await site.undo({ since: time }), true, site.output);
+        await holds({ a: 2, b: 1, c: 1 });
+        assert.equal(await site.undo({ since, until: 'latest' }), true, site.output);
+        await holds({ a: 1, b: 1, c: 1 });
+      } finally {
+        clock.mock.restore();
+      }
+    });
 
   it('refuses a call whose unique value is taken, and undoes the others in an order that frees theirs', async () => {
     await db.good('people', [
@@ -585,6 +666,30 @@ describe('coterie undo', function () {
       await db.good('people', [['other', null]]);
       assert.equal(await site.undo({ since, command: 'wipe' }), true);
       assert.equal(await db.size('people'), 3000);
+    });
+  });
+
+  describe('of a large clear that both releases have worked on', () => {
+    beforeEach(async () => {
+      for (let from = 0; from < 1500; from += 500) await db.fill('people', from, 500);
+      since = await site.mark();
+    });
+
+    it('takes back the deletions after an unnamed call', async () => {
+      site.isUnnamed = ({ text }) => text.includes('"wipe"');
+      await db.wipe('people');
+      assert.equal(await site.undo({ since }), true, site.output);
+      assert.equal(await db.size('people'), 1500);
+    });
+
+    it('does not claim to be complete if it leaves out unnamed deletions', async () => {
+      site.isUnnamed = ({ text }) => text.includes('"$clear"');
+      await db.wipe('people');
+      const until = await site.mark();
+      assert.equal(await site.undo({ since, until, 'dry-run': true }), true, site.output);
+      const [id] = /\S+(?= {2}\S+ {2}wipe )/.exec(site.output)!;
+      assert.equal(await site.undo({ id }), false);
+      assert.match(site.output, /cannot tell whether \d+ calls? named "\?"/);
     });
   });
 

@@ -4,6 +4,9 @@ import type { CallFlags } from './flags.js';
 
 export type Call = Pick<Change, 'id' | 'time' | 'node' | 'command' | 'user' | 'operator' | 'uid'>;
 
+/** The command of a batch whose node has not said which call made which write. */
+export const UNNAMED = '?';
+
 /** The calls that the flags select. */
 export class Selection {
   readonly since: number;
@@ -29,6 +32,12 @@ export class Selection {
     const { flags } = this;
     const isInPeriod = time >= this.since && time <= this.until;
     return isInPeriod && command === (flags.command ?? command) && user === (flags.user ?? user);
+  }
+
+  /** Whether the call is left out only because the archive does not know its command and its user. */
+  mayInclude(call: Call): boolean {
+    const { command = UNNAMED, user = '' } = this.flags;
+    return call.command === UNNAMED && !this.includes(call) && this.includes({ ...call, command, user });
   }
 }
 
@@ -64,6 +73,11 @@ export function gapText({ from, to }: Gap): string {
   return from === undefined
     ? `The archive lacks the calls up to ${momentText(to)}.`
     : `The archive lacks the calls from ${momentText(from)} to ${momentText(to)}.`;
+}
+
+export function unnamedText(count: number): string {
+  const calls = count === 1 ? '1 call named "?" belongs' : `${count} calls named "?" belong`;
+  return `The archive cannot tell whether ${calls} to the selection. A node of 0.1.11 does not name its calls. Select them with --command '?'.`;
 }
 
 export function callText({ id, time, command, user, operator, uid, node }: Call): string {

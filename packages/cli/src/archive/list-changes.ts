@@ -18,12 +18,14 @@ export interface Listing {
   readonly table?: string | undefined;
   readonly key?: unknown;
   readonly json: boolean;
+  /** Called for each call that has changed such rows, and may belong to the selection. */
+  readonly onDoubt: () => void;
 }
 
 /** Yields the text that `coterie changes` prints, in pieces. */
 export async function* listChanges(
   changes: AsyncIterable<readonly Change[]>,
-  { selection, names, table, key, json }: Listing,
+  { selection, names, table, key, json, onDoubt }: Listing,
 ): AsyncGenerator<string, void> {
   const isShown = (write: Write): boolean =>
     write.table !== undefined &&
@@ -31,6 +33,7 @@ export async function* listChanges(
     (key === undefined || isDeepStrictEqual(write.key, key));
   for await (const batch of changes) {
     const lines = batch.flatMap((change) => {
+      if (selection.mayInclude(change) && change.writes.some(isShown)) onDoubt();
       const rows = selection.includes(change) ? change.writes.filter(isShown) : [];
       if (rows.length === 0) return [];
       if (json) return rows.map((row) => jsonLine(change, row, names));

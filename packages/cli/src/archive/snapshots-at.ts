@@ -1,3 +1,4 @@
+import type { StoreRecord } from '@coterie/sdk';
 import type { TableSnapshot } from '@coterie/sdk/define';
 import { ArchiveReader, LATEST, momentOf, momentText } from '@coterie/store-leveldb/internal';
 import { usage } from '../engines/defined-engine.js';
@@ -10,7 +11,6 @@ export async function snapshotsAt(
   folder: string | undefined,
   runDir: () => string,
 ): Promise<TableSnapshot[]> {
-  const { snapshotOfEntries } = await import('@coterie/sdk/define');
   const read = async () => {
     const moment = momentOf(at);
     const reader = await ArchiveReader.open({ folder, runDir, engine, remark });
@@ -23,8 +23,13 @@ export async function snapshotsAt(
   remark(
     `These are the rows as they were stored at ${when}. The last write was at ${momentText(state.time)}.`,
   );
+  return snapshotsOf(state.records);
+}
+
+export async function snapshotsOf(records: readonly StoreRecord[]): Promise<TableSnapshot[]> {
+  const { snapshotOfEntries } = await import('@coterie/sdk/define');
   return snapshotOfEntries(async function* () {
     // The last record is the head of the backup.
-    for (const [, entry] of state.records.slice(0, -1)) yield entry;
+    for (const [, entry] of records.slice(0, -1)) yield entry;
   });
 }

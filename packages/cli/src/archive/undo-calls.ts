@@ -1,12 +1,21 @@
 import { printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import type { EngineAdmin } from '@coterie/sdk/define';
-import type { ArchiveReader, Gap } from '@coterie/store-leveldb/internal';
+import type { Change, EngineAdmin } from '@coterie/sdk/define';
+import { momentText, type ArchiveReader, type Gap } from '@coterie/store-leveldb/internal';
 import { confirmed } from '../confirmed.js';
 import { Progress, rerunAdvice, rowsText } from '../data/progress.js';
 import { usage } from '../engines/defined-engine.js';
 import { UndoRun, type UndoPlan, type Unit } from './apply-undo.js';
-import { Selection, TableNames, callText, changesSince, gapText, type Call } from './calls.js';
+import {
+  Selection,
+  TableNames,
+  UNNAMED,
+  callText,
+  changesSince,
+  gapText,
+  unnamedText,
+  type Call,
+} from './calls.js';
 import type { CallFlags } from './flags.js';
 import { rowName, rowText } from './list-changes.js';
 import { undoCommand, type NodeFlags } from './undo-hint.js';
@@ -14,6 +23,8 @@ import { undoCommand, type NodeFlags } from './undo-hint.js';
 const SHOWN = 5;
 /** How far the engine's time may be behind the clock that has dated the id of a repair. */
 const MAX_SKEW_MS = 5000;
+/** How far the time of a call may be ahead of this machine's clock, before it says nothing about its place in a period. */
+const MAX_LEAD_MS = 60_000;
 const TIMER_STATES = {
   ended: 'has run or was cancelled since',
   scheduled: 'stays scheduled, because its call is only partly undone',
@@ -35,13 +46,20 @@ export interface UndoRequest {
   readonly log: (line: string) => void;
 }
 
+interface Planned {
+  readonly plan: UndoPlan;
+  readonly gaps: readonly Gap[];
+  /** The number of unnamed calls that the plan leaves out, although they may belong to the selection. */
+  readonly doubts: number;
+}
+
 /** Shows the plan, asks, and applies it. Returns false if any effect of the chosen calls stays, or may be unknown. */
 export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promise<boolean> {
   const { engine, flags } = request;
   const log = (line: string): void => request.log(printable(line));
-  const { plan, gaps, names } = await planned(admin, { ...request, log });
+  const { plan, gaps, doubts, names } = await planned(admin, { ...request, log });
   for (const line of planLines(plan, names, flags.partial === true, gaps.length > 0)) log(line);
-  const isComplete = plan.conflicts.length + gaps.length + (plan.overdue?.length ?? 0) === 0;
+  const isComplete = plan.conflicts.length + gaps.length + doubts + (plan.overdue?.length ?? 0) === 0;
   const amount = amountOf(plan.units);
   if (plan.units.length === 0) {
     log('There is nothing to put back.');
@@ -74,7 +92,7 @@ export async function undoCalls(admin: EngineAdmin, request: UndoRequest): Promi
 async function planned(
   admin: EngineAdmin,
   { engine, id, flags, openReader, log }: UndoRequest,
-): Promise<{ plan: UndoPlan; gaps: Gap[]; names: TableNames }> {
+): Promise<Planned & { names: TableNames }> {
   const selection = new Selection(flags);
   if (id === undefined && flags.since === undefined) throw usage('give the id of a call, or --since');
   if (id !== undefined && (flags.since ?? flags.until ?? flags.command ?? flags.user) !== undefined)
@@ -89,7 +107,8 @@ async function planned(
   // A read waits until a `clear` has deleted its rows, and only then does the archive have all of them.
   for (const { name } of tables) await admin.get(name, 0);
   const reader = await openReader();
-  const planFrom = async (since: number, ids: ReadonlySet<string>): Promise<[UndoPlan, Gap[]]> => {
+  const isOpenEnded = id === undefined && flags.until === undefined;
+  const planFrom = async (since: number, ids: ReadonlySet<string>): Promise<Planned> => {
     let hasChosen = false;
     const isChosen = (call: Call): boolean => {
       // A period alone selects neither Coterie's own work nor an earlier undo.
@@ -103,19 +122,52 @@ async function planned(
       // A call of one transaction cannot have begun in an earlier gap.
       if (id === undefined || hasChosen || gap.to >= startOfRepair(id)) gaps.push(gap);
     };
-    const changes = changesSince(reader, engine, since, onGap);
-    return [await admin.planUndo(changes, isChosen, { partial: flags.partial, except }), gaps];
+    let doubts = 0;
+    let latest = 0;
+    /** A node of 0.1.11 may have deleted the rows of these tables on behalf of a chosen call. */
+    const cleared = new Set<string | undefined>();
+    const look = (change: Change): void => {
+      const { time, command, writes, shiftMs = 0 } = change;
+      if (shiftMs < 0 && isOpenEnded && latest > time) throw aheadOf(time, latest);
+      if (isChosen(change)) {
+        latest = Math.max(latest, time);
+        for (const table of change.cleared) if (!except.includes(table)) cleared.add(table);
+      } else if (command === UNNAMED) {
+        const mayBeSelected = id === undefined && selection.mayInclude(change);
+        if (writes.some(({ table }) => mayBeSelected || cleared.has(table))) doubts++;
+      }
+    };
+    async function* changes(): AsyncGenerator<Change[], void> {
+      for await (const batch of changesSince(reader, engine, since, onGap)) {
+        batch.forEach(look);
+        yield batch;
+      }
+    }
+    const plan = await admin.planUndo(changes(), isChosen, { partial: flags.partial, except });
+    const now = Date.now();
+    if (isOpenEnded && selection.since <= now && latest > now + MAX_LEAD_MS) throw aheadOf(now, latest);
+    return { plan, gaps, doubts };
   };
-  let [plan, gaps] = await planFrom(selection.since, new Set(id === undefined ? [] : [id]));
+  let found = await planFrom(selection.since, new Set(id === undefined ? [] : [id]));
   // An import or a bulk repair is undone as a whole, even if it began before the period.
-  const earlier = plan.calls.map((call) => call.id).filter((each) => startOfRepair(each) < selection.since);
+  const earlier = found.plan.calls
+    .map((call) => call.id)
+    .filter((each) => startOfRepair(each) < selection.since);
   if (earlier.length > 0)
-    [plan, gaps] = await planFrom(Math.min(...earlier.map(startOfRepair)) - MAX_SKEW_MS, new Set(earlier));
+    found = await planFrom(Math.min(...earlier.map(startOfRepair)) - MAX_SKEW_MS, new Set(earlier));
   if (id === undefined) log(`Looking at the calls ${selection.period}.`);
-  for (const gap of gaps) log(gapText(gap));
-  if (plan.calls.length > 0) return { plan, gaps, names };
+  for (const gap of found.gaps) log(gapText(gap));
+  if (found.doubts > 0) log(unnamedText(found.doubts));
+  if (found.plan.calls.length > 0) return { ...found, names };
   throw usage(
     `the archive has no ${id === undefined ? 'such call' : `call ${id}`} that has changed anything`,
+  );
+}
+
+/** A period without an end would include all calls with a time that is ahead, however long ago they ran. */
+function aheadOf(moment: number, callTime: number): Error {
+  return usage(
+    `the time of the engine was ahead: a call that ran before ${momentText(moment)} has the time ${momentText(callTime)}, so it may be older than the period. Take --since and --until from "coterie changes", or add --until latest to include such calls`,
   );
 }
 

@@ -28,7 +28,7 @@ export interface Histories {
   /** The edits by the row's key in the store, or by {@link Prefix.timer} and the timer's number. */
   readonly edits: ReadonlyMap<string, Edit[]>;
   readonly defaults: GivenDefaults;
-  /** The keys of the jobs that were cancelled while an attempt was running. */
+  /** The keys of the jobs that were removed after an attempt had begun. */
   readonly begunJobs: ReadonlySet<string>;
   /** How far the engine's time was shifted. The due times in the edits are those from before these shifts. */
   readonly shiftMs: number;
@@ -95,19 +95,26 @@ export async function historiesOf(
         else if (!cronTimers.delete(id)) {
           add(Prefix.timer + id, was, is);
           const key = Prefix.timer + id;
-          if (is === undefined && edits.has(key) && isRunning(id, bookkeeping)) begunJobs.add(key);
+          if (is === undefined && edits.has(key) && hasBegun(id, bookkeeping)) begunJobs.add(key);
         }
     }
   return { chosen: [...chosen.values()], edits, defaults, begunJobs, shiftMs };
 }
 
-/** A node does not start an attempt that is still waiting when its job is cancelled. */
-function isRunning(job: number, bookkeeping: readonly string[]): boolean {
-  return bookkeeping.some(
-    (line) =>
-      line[0] === Prefix.leases &&
-      parseLeases(line.split('\t')[1]).some(({ timer, mark }) => timer === job && mark !== 'waiting'),
-  );
+/**
+ * A node does not start an attempt that is still waiting when its job is cancelled. But a short job can also run and end
+ * before its lease has lost that mark, and the same commit then removes the lease.
+ */
+function hasBegun(job: number, bookkeeping: readonly string[]): boolean {
+  /** The written leases of an action come before its earlier ones. */
+  const actionsWithout = new Set<string>();
+  return bookkeeping.some((line) => {
+    if (line[0] !== Prefix.leases) return false;
+    const [action, text] = line.split('\t') as [string, string?];
+    const lease = parseLeases(text).find(({ timer }) => timer === job);
+    if (lease === undefined) actionsWithout.add(action);
+    return lease !== undefined && (lease.mark !== 'waiting' || actionsWithout.has(action));
+  });
 }
 
 /** The key of a timer contains its due time, and a job has its id under a second key. This joins them by number. */

@@ -158,16 +158,8 @@ export function abortAttempt(writes: WriteSet, timer: number): boolean {
   return false;
 }
 
-/** Like {@link removeTimer}, but writes the lease of a running job again, so that an undo can see that the job has begun. */
-export function cancelTimer(writes: WriteSet, timer: number): boolean {
-  if (typeof timer === 'number' && actionId(writes, timer) !== undefined)
-    for (const [key, text] of [...pairsWith(writes, Prefix.leases)])
-      if (text.includes(`[${timer},`)) writes.put(key, text);
-  return removeTimer(writes, timer);
-}
-
 /** Removes a timer, whether it is for a command or an action. */
-export function removeTimer(writes: WriteSet, timer: number): boolean {
+export function cancelTimer(writes: WriteSet, timer: number): boolean {
   if (!deleteTimer(writes, timer)) return false;
   writes.set(Prefix.action + timer, undefined);
   writes.set(Prefix.interruptions + timer, undefined);

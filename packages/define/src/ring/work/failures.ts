@@ -2,10 +2,10 @@ import { attempt as tryTo, type NodeId } from '@coterie/contract';
 import { DEFAULT_BACKOFF, MAX_GIVE_UP_BYTES } from '../../definition/action.js';
 import type { Attempt, Unfinished } from '../actions/attempt.js';
 import {
+  cancelTimer,
   failureOf,
   interruptionsOf,
   moveTimer,
-  removeTimer,
   setFailure,
   setInterruptions,
   setJobHandledBy,
@@ -77,7 +77,7 @@ export function recordHandled({ writes }: Batch, timer: number): void {
  */
 export function recordSuccess({ writes }: Batch, node: NodeId, timer: number): void {
   const failure = finalFailureOf(writes, timer);
-  if (failure === undefined) return void removeTimer(writes, timer);
+  if (failure === undefined) return void cancelTimer(writes, timer);
   const error = `${failure.error}; node ${node} has completed the job afterwards`;
   setFailure(writes, timer, { ...failure, error });
 }
