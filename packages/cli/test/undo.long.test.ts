@@ -13,6 +13,7 @@ import {
   type TableType,
 } from '@coterie/sdk/define';
 import { z } from 'zod';
+import { demandTable } from '../dist/archive/snapshots-at.js';
 import { SimulatedArchive, type ListedRow } from './simulated-archive.js';
 
 /** The request of `coterie clock --reset`. */
@@ -758,6 +759,16 @@ describe('coterie undo', function () {
     await assert.rejects(site.undo({ id: '1.1', since }), /takes no --since/);
     await assert.rejects(site.undo({ since: '1m', until: '2m' }), /--since is later than --until/);
     await assert.rejects(site.undo({ since, command: 'goood' }), /no such call/);
+  });
+
+  it('knows a table only by its stored name when there is no node', async () => {
+    const records = [...site.c.node(1).backup()!.get('db')!];
+    const reader = { stateAt: async () => ({ records, time: 0, isExact: true }) };
+    await demandTable(reader, 'db', 'counters');
+    await assert.rejects(
+      demandTable(reader, 'db', 'stats'),
+      /no table is stored as "stats", only as .*counters/,
+    );
   });
 
   it('is shown by coterie changes, whose text cannot control a terminal', async () => {

@@ -26,7 +26,18 @@ export async function snapshotsAt(
   return snapshotsOf(state.records);
 }
 
-export async function snapshotsOf(records: readonly StoreRecord[]): Promise<TableSnapshot[]> {
+/** Without a node, a misspelt name, or one that only the code uses, would pass for a table without changes. */
+export async function demandTable(
+  reader: Pick<ArchiveReader, 'stateAt'>,
+  engine: string,
+  table: string,
+): Promise<void> {
+  const state = await reader.stateAt(engine, LATEST);
+  const names = (await snapshotsOf(state?.records ?? [])).map(({ name }) => name);
+  if (!names.includes(table)) throw usage(`no table is stored as "${table}", only as ${names.join(', ')}`);
+}
+
+async function snapshotsOf(records: readonly StoreRecord[]): Promise<TableSnapshot[]> {
   const { snapshotOfEntries } = await import('@coterie/sdk/define');
   return snapshotOfEntries(async function* () {
     // The last record is the head of the backup.
