@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table, type TableType } from '@coterie/sdk/define';
+import { type as ark } from 'arktype';
+import * as v from 'valibot';
 import { z } from 'zod';
 import { database } from './one-table.js';
-import { Rollout } from './rollout.js';
+import { Rollout, type Rows } from './rollout.js';
 
 const NOW = 1.8e12;
 const Lease = z.object({ holder: z.string(), until: z.number().optional() });
@@ -52,6 +54,101 @@ describe('the declaration "expires"', () => {
       ],
     ] as const)
       assert.throws(() => define(type()), { code: 'COTERIE_E_ARGUMENT', message });
+  });
+
+  it('refuses a field whose schema admits neither a number nor a Date', () => {
+    const json = (until: object): object => ({ type: 'object', properties: { until } });
+    const declare = (schema: object, field = 'until') =>
+      define(table(schema as z.ZodObject).expires(field as never));
+    const text = json({ type: 'string', format: 'date-time' });
+    for (const schema of [
+      text,
+      json({ type: ['string', 'null'] }),
+      { ...json({ $ref: '#/$defs/time' }), $defs: { time: { type: 'string' } } },
+      z.object({ until: z.iso.datetime().nullish() }),
+      z.object({ until: z.bigint() }),
+      v.object({ until: v.optional(v.pipe(v.string(), v.isoTimestamp())) }),
+      ark({ 'until?': 'string.date.iso' }),
+    ])
+      assert.throws(() => declare(schema), /its schema gives until the type (string|bigint)/);
+    assert.throws(
+      () => declare({ properties: { lease: text } }, 'lease.until'),
+      /gives lease\.until the type/,
+    );
+    for (const schema of [
+      json({ type: 'integer' }),
+      json({ type: ['string', 'number'] }),
+      json({}),
+      json({ type: 'object' }),
+      {
+        '~standard': {
+          vendor: 'other',
+          validate: (value: unknown) => ({ value }),
+          jsonSchema: { input: () => text, output: () => text },
+        },
+      },
+      z.union([z.object({ until: z.null() }), z.object({ until: z.coerce.date() })]),
+      z.object({ until: z.instanceof(Date).or(z.literal(Infinity)) }),
+      v.object({ until: v.nullish(v.date()) }),
+      ark({ until: 'number.epoch | Date' }),
+    ])
+      assert.doesNotThrow(() => declare(schema));
+  });
+
+  it('refuses an implausible default within an object that a row may lack', () => {
+    const lease = { type: 'object', properties: { until: { type: 'number', default: 3600 } } };
+    assert.throws(
+      () => define(table({ type: 'object', properties: { lease } }).expires('lease.until' as never)),
+      /default of \/lease\/until is before/,
+    );
+  });
+
+  describe('with both Dates and numbers in its field', () => {
+    /** Runs a query on rows with these times, whose keys are their positions. */
+    // oxlint-disable-next-line typescript/no-explicit-any
+    function ask<T>(times: readonly unknown[], query: (rows: any) => T, type: Rows = expiring): T {
+      const transact = database<object>(undefined, type);
+      transact((rows) =>
+        times.forEach((until, key) => rows.set(key, { holder: key < 2 ? 'a' : 'b', until })),
+      );
+      return transact(query);
+    }
+    const expiring = table().index('holder', 'until').expires('until');
+    const MIXED = [NOW, new Date(NOW + 1), NOW + 2];
+    const BOTH = /until of rows has both Dates and numbers/;
+
+    it('fails a lookup that would miss a row, or list rows in the wrong order', () => {
+      for (const range of [{ lte: NOW + 1 }, { gt: new Date(NOW) }, { gte: NOW, lt: NOW + 2 }])
+        for (const method of ['count', 'page'])
+          assert.throws(() => ask(MIXED, (rows) => rows.by('until')[method](range)), BOTH);
+      assert.throws(() => ask(MIXED, (rows) => rows.by('until').get(NOW + 1)), BOTH);
+      assert.throws(() => ask(MIXED, (rows) => [...rows.by('until').range({ limit: 1 })]), BOTH);
+      for (const range of [{ prefix: ['a'] }, { prefix: ['a'], gt: ['a', NOW] }])
+        assert.throws(() => ask(MIXED, (rows) => rows.by('holder', 'until').page(range)), BOTH);
+    });
+
+    it('answers a lookup that the other kind does not affect', () => {
+      assert.deepEqual(
+        ask(MIXED, (rows) => [
+          ...[{}, { lt: NOW + 1 }, { gt: NOW + 1 }].map((range) => rows.by('until').count(range)),
+          rows.by('holder', 'until').page({ prefix: ['b'], gte: ['b', 0] }).items.length,
+        ]),
+        [3, 1, 1, 1],
+      );
+      assert.deepEqual(
+        ask([new Date(NOW), Infinity], (rows) => [
+          rows.by('until').count({ lte: new Date(NOW) }),
+          rows.by('until').page().items.length,
+        ]),
+        [1, 2],
+      );
+    });
+
+    it('leaves other indexes as they are, in which a bound selects its own type', () =>
+      assert.equal(
+        ask(MIXED, (rows) => rows.by('until').count({ gte: 0 }), table().index('until')),
+        2,
+      ));
   });
 
   it('accepts a nested field that the schema has or may have', () => {

@@ -2,6 +2,8 @@
 import { inspect, types } from 'node:util';
 import { valueAt } from './index-values.js';
 import type { DeclaredIndex } from './index-schema.js';
+import type { ArgumentSchema } from './spec.js';
+import { valueTypeOf } from './value-types.js';
 
 /** September 2001. Seconds since 1970 and durations are smaller, and would make a row expire at once. */
 export const EARLIEST_EXPIRY = 1e12;
@@ -19,6 +21,20 @@ export interface DeclaredExpiry extends ExpiryOptions {
   readonly index: DeclaredIndex;
   /** Equal in all code that deletes the same rows in the same way. It covers the migrations that supply the field. */
   readonly signature: string;
+}
+
+/** Names the types of the field if the schema is known to admit no time in it. */
+export function otherTypesOf(schema: ArgumentSchema, { field }: ExpiryOptions): string | undefined {
+  const { vendor } = (Reflect.get(Object(schema), '~standard') ?? {}) as { vendor?: string };
+  // The JSON Schema of another library may describe a Date as the string that it becomes in JSON.
+  if (vendor !== undefined && !/^(zod|valibot|arktype)$/.test(vendor)) return undefined;
+  let type: ReturnType<typeof valueTypeOf> | undefined = valueTypeOf(schema);
+  for (const name of type.fields?.has(field) === true ? [field] : field.split('.'))
+    type = type?.fields?.get(name);
+  const names = type?.types;
+  return names?.some((name) => /^(number|date|object)$/i.test(name)) === false
+    ? names.join(' or ')
+    : undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { absentFields, lacksPath } from './absent-fields.js';
 import { addDefaults, coversAny } from './defaults.js';
-import { expiryOf, type DeclaredExpiry } from './expiry.js';
+import { expiryOf, otherTypesOf, type DeclaredExpiry } from './expiry.js';
 import type { DeclaredIndex, IndexSchema } from './index-schema.js';
 import { rowCheck, type RowCheck } from './row-check.js';
 import { fitOf, type RowFit } from './row-fit.js';
@@ -97,12 +97,21 @@ export function schemasOf(
     const fit = fitOf(type.schema ?? true, key, migrations, expiry?.field);
     if (expiry !== undefined) {
       demandHere(!lacksPath(type.schema ?? true, expiry.field), `its schema lacks the field ${expiry.field}`);
+      const types = otherTypesOf(type.schema ?? true, expiry);
+      demandHere(
+        types === undefined,
+        `its schema gives ${expiry.field} the type ${types}, but the time of expiry is a Date or milliseconds since 1970`,
+      );
       const ofSchema = check;
       check = (row, ...rest) => (ofSchema?.(row, ...rest), void expiryOf(expiry, row));
       try {
-        const defaults = {};
-        addDefaults(fit!.defaults, defaults);
-        expiryOf(expiry, defaults);
+        // A nested default applies only to the rows that have its object.
+        const names = expiry.field.split('.');
+        for (const depth of names.keys()) {
+          const row = names.slice(0, depth).reduceRight<object>((inner, name) => ({ [name]: inner }), {});
+          addDefaults(fit!.defaults, row);
+          expiryOf(expiry, row);
+        }
       } catch (error) {
         demandHere(false, `the default of ${(error as Error).message}`);
       }

@@ -1,6 +1,16 @@
 import { decodeKey, encodePart, skipParts } from '../storage/keys.js';
 import { catalogIndexOf, indexPrefix, type CatalogIndex } from '../definition/catalog.js';
-import { countIn, intervalOf, optionsOf, pageOf, scan, type GivenRange, type Order } from './key-range.js';
+import {
+  countIn,
+  intervalOf,
+  optionsOf,
+  pageOf,
+  scan,
+  type GivenRange,
+  type Interval,
+  type Order,
+} from './key-range.js';
+import { refuseMixedTimes } from './mixed-times.js';
 import type { OpenTable } from './open-table.js';
 import { rowSourceOf, type RowSource } from './partial-rows.js';
 import { TemporaryError } from './rows.js';
@@ -39,7 +49,7 @@ export function indexView(
     const rows = sourceOf(options);
     const order = open();
     if (order === undefined) return;
-    const interval = intervalOf(order, options);
+    const interval = intervalIn(order, declared, options, true);
     // A row that the loop moves ahead in the index must not come again (the Halloween problem).
     const seen = new Set<string>();
     for (const [entry] of scan(order, isExact ? { ...interval, types: [] } : interval)) {
@@ -78,9 +88,21 @@ export function indexView(
     count(given) {
       const options = checked(given, 'bounds');
       const order = open();
-      return order === undefined ? 0 : countIn(order, intervalOf(order, options));
+      return order === undefined ? 0 : countIn(order, intervalIn(order, declared, options, false));
     },
   };
+}
+
+/** @throws TypeError if the result would be wrong because the index has both Dates and numbers as times of expiry */
+function intervalIn(
+  order: Order,
+  { fields }: DeclaredIndex,
+  range: GivenRange,
+  isOrdered: boolean,
+): Interval {
+  const interval = intervalOf(order, range);
+  refuseMixedTimes(order, fields, interval, isOrdered);
+  return interval;
 }
 
 /** The encoded keys of the rows on a page. */
@@ -92,6 +114,7 @@ function indexKeys(
 ): { keys: string[]; next: string | null } {
   const order = orderOf(transaction, table, declared);
   if (order === undefined) return { keys: [], next: null };
+  if (table.schema.expiry !== undefined) intervalIn(order, declared, range, true);
   const { pairs, next } = pageOf(transaction, order, range);
   return { keys: pairs.map(([entry]) => keyOf(entry, declared)), next };
 }
