@@ -30,7 +30,7 @@ describe('A node that starts while its scan lists rows', () => {
     const site = siteWith(50);
     site.deploy(1, upTo(1));
     const node = site.deploy(1, upTo(2));
-    assert.deepEqual([node.isDue, node.scan!.passes], [false, 1]);
+    assert.deepEqual([node.isDue, node.scan!.passes], [false, 2]);
     assert.match(node.reason!, /do not fit/);
   });
 
@@ -58,8 +58,13 @@ describe('A table whose library hides its rules', () => {
     assert.deepEqual([node.reason, node.scan!.hasUnfit, node.read(0)], [undefined, true, ITEM]);
   });
 
-  it('differs in this from a table whose rules are all known', () =>
-    assert.equal(siteWith(1).install(1, table(Item)).isDue, false));
+  it('is also one whose rule refers to a variable, which may have changed', () =>
+    assert.equal(siteWith(1, upTo(9)).deploy(1, upTo(1)).scan!.hasUnfit, true));
+
+  it('differs in this from a table whose rules are all known', () => {
+    for (const rows of [table(Item), table(Item.refine(({ size }) => size <= 9))])
+      assert.equal(siteWith(1, rows).install(1, rows).isDue, false);
+  });
 });
 
 describe('More older faults than a scan lists', () => {

@@ -1,4 +1,5 @@
 import { checkOf } from '../value-check.js';
+import { usesOuterVariable } from './outer-variables.js';
 import { asFunction, typesOfConstants, without, type Level, type Reader } from './reader.js';
 
 /** A type, or one of its constraints. */
@@ -9,6 +10,7 @@ interface Node {
     readonly domain?: Node | string;
     readonly proto?: Node | { readonly name: string };
     readonly unit?: unknown;
+    readonly predicate?: unknown;
     readonly structure?: Node;
     readonly branches: readonly Node[];
     readonly ordered?: boolean;
@@ -45,7 +47,11 @@ export const arktype: Reader<Node> = {
       if (key in own && inner.ordered !== true) own[key] = new Set(own[key] as Node[]);
     own['defaultables'] = inner.defaultables?.map(([item]) => item);
     const structure = structureOf(node);
-    return { ...structure, rules: [node.kind, own, 'default' in inner], hidesRules: structure === undefined };
+    return {
+      ...structure,
+      rules: [node.kind, own, 'default' in inner],
+      hidesRules: structure === undefined || usesOuterVariable(inner.predicate),
+    };
   },
 };
 

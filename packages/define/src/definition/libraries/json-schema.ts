@@ -3,6 +3,7 @@ import { attempt } from '@coterie/contract';
 import { compileSchema } from '../json-schemas.js';
 import { subschemasOf, type JsonSchema } from '../schema-graph.js';
 import { REFINEMENTS, REPEATED, type Refinement } from '../typebox.js';
+import { usesOuterVariable } from './outer-variables.js';
 import { typesOfConstants, without, type Level, type Reader } from './reader.js';
 
 interface Node extends JsonSchema {
@@ -58,7 +59,8 @@ export function jsonSchemaReader(given: object, convert?: () => object): readonl
     const { $ref, properties, patternProperties, allOf = [], anyOf, oneOf } = node;
     const target = $ref === undefined ? undefined : attempt(() => subschemas.targetOf(node, $ref));
     const own = without(node, NO_RULES);
-    own[REFINEMENTS] = node[REFINEMENTS]?.map((refinement) => Reflect.get(refinement, 'check'));
+    const checks = node[REFINEMENTS]?.map((refinement): unknown => Reflect.get(refinement, 'check'));
+    own[REFINEMENTS] = checks;
     for (const part of [target, ...Object.entries(own).flatMap(subschemasIn)])
       if (isSchemaObject(part)) nodes.add(part);
     const others = node.additionalProperties ?? node.unevaluatedProperties;
@@ -69,7 +71,7 @@ export function jsonSchemaReader(given: object, convert?: () => object): readonl
     const referred = target === undefined ? [] : [nodeOf(target)];
     return {
       rules: [own, target],
-      hidesRules: $ref !== undefined && target === undefined,
+      hidesRules: ($ref !== undefined && target === undefined) || checks?.some(usesOuterVariable),
       check: checkOf(node),
       types: typesOf(node),
       inner: REPEATED in node ? referred.pop() : undefined,

@@ -1,3 +1,4 @@
+import { usesOuterVariable } from './outer-variables.js';
 import { asFunction, targetOf, typesOfConstants, without, type Level, type Reader } from './reader.js';
 
 /** A schema, or an action of a pipe. */
@@ -7,6 +8,8 @@ interface Node {
   readonly pipe?: readonly Node[];
   readonly default?: unknown;
   readonly fallback?: unknown;
+  readonly requirement?: unknown;
+  readonly check?: unknown;
   readonly literal: unknown;
   readonly options: readonly Node[];
   readonly wrapped: Node;
@@ -20,6 +23,8 @@ interface Node {
 
 /** Messages, and values that may differ between processes. */
 const NO_RULES = /^(message|expects|~standard|default|fallback)$/;
+/** The nodes whose rule is a function of the author. */
+const WITH_FUNCTION = /check|^(every_item|some_item|guard|custom)$/;
 const ANYTHING = { kind: 'schema', type: 'unknown' } as Node;
 
 export const valibot: Reader<Node> = {
@@ -38,7 +43,11 @@ export const valibot: Reader<Node> = {
       ...structure,
       rules: [own, structure?.inner, node.default !== undefined, hasFallback],
       // `rawCheck` and `rawTransform` keep the author's function in a closure.
-      hidesRules: structure === undefined || node.type.startsWith('raw_') || hasFallback,
+      hidesRules:
+        structure === undefined ||
+        node.type.startsWith('raw_') ||
+        hasFallback ||
+        (WITH_FUNCTION.test(node.type) && usesOuterVariable(node.requirement ?? node.check)),
     };
   },
 };

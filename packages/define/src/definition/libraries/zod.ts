@@ -1,4 +1,5 @@
 /* Reads Zod 4 and Zod Mini, which have the same nodes. */
+import { usesOuterVariable } from './outer-variables.js';
 import { targetOf, typesOfConstants, without, type Level, type Reader } from './reader.js';
 
 /** A schema, or one of its checks. */
@@ -17,6 +18,7 @@ interface Definition {
   readonly check?: string;
   readonly checks?: readonly Node[];
   readonly fn?: unknown;
+  readonly pattern?: RegExp;
   readonly defaultValue?: unknown;
   readonly innerType: Node;
   readonly getter: () => Node;
@@ -49,12 +51,14 @@ export const zod: Reader<Node> = {
     const rawCheck = def.check === 'custom' && def.fn === undefined ? _zod.check : undefined;
     const isKnownCheck = def.check === undefined || def.fn !== undefined || PLAIN_CHECKS.test(def.check);
     const checks = def.checks?.filter((check) => !ANNOTATIONS.test(check._zod.def.check ?? '')) ?? [];
+    // The functions of `instanceof` and of a format with a pattern are Zod's own, and their variables are in the rules.
+    const usesVariable = (_zod.bag?.Class ?? def.pattern) === undefined && usesOuterVariable(def.fn);
     return {
       isOptional: def.type === 'catch' ? undefined : _zod.optin !== undefined,
       ...structure,
       rules: [without(def, NO_RULES), checks, structure?.inner, rawCheck, _zod.bag?.Class],
       // Zod keeps the value of `catch` in a closure.
-      hidesRules: structure === undefined || !isKnownCheck || def.type === 'catch',
+      hidesRules: structure === undefined || !isKnownCheck || usesVariable || def.type === 'catch',
     };
   },
 };
