@@ -53,6 +53,28 @@ describe("In an author's package", function () {
     assert.ok('manifest' in validateManifest(after));
   });
 
+  it('"generate manifest" keeps a mark "x-secret" that the engine lacks, and says what to do', async () => {
+    const marked = { type: 'object', properties: { token: { type: 'string', 'x-secret': true } } };
+    const file = join(folder, 'config.schema.json');
+    const manifest = { ...coterie, config: './config.schema.json' };
+    const shop = (secrets: string): string =>
+      `defineEngine({ name: 'shop', service: 3002, tables: {}, settings: { token: '' }, secrets: [${secrets}], commands: {} })`;
+    const generateFrom = (plugin: string): Promise<string> => {
+      writeFileSync(join(folder, 'plugin.js'), `${PARTS}\nexport const plugin = ${plugin};`);
+      return run(manifest, 'generate', 'manifest');
+    };
+    for (const [plugin, schema] of [
+      [shop(''), marked],
+      [`definePlugin({ engines: [${shop('')}.engine] })`, { $defs: { 'section:shop': marked } }],
+    ] as const) {
+      writeFileSync(file, JSON.stringify(schema));
+      assert.match(await generateFrom(plugin), /^[1-9].*marks token with "x-secret"/s);
+      assert.deepEqual(JSON.parse(readFileSync(file, 'utf8')), schema);
+    }
+    writeFileSync(file, JSON.stringify(marked));
+    assert.equal(await generateFrom(shop("'token'")), '0 ');
+  });
+
   it('"generate manifest" refuses a plugin without an engine', async () =>
     assert.match(await generate('{ provides }', coterie), /does not export a "plugin" with an engine/));
 

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { Command } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
 import type { SectionSchema } from '@coterie/config';
@@ -8,6 +9,7 @@ import { exportOf, packageFiles, readPackageJson } from '@coterie/core/project';
 import type { Plugin } from '@coterie/sdk';
 import { decodeText } from '@coterie/sdk/host';
 import { attempt, parseJson } from '@coterie/sdk/internal';
+import type { Manifest } from '@coterie/sdk/manifest';
 import { checkPackageJson } from '../../plugins/package-json.js';
 import { usage } from '../../usage.js';
 
@@ -51,23 +53,43 @@ export default class GenerateManifest extends Command {
       const { definitionsIn, withEngineSettings } = await import('@coterie/config');
       const engines = definitionsIn(plugin as Plugin);
       const path = config ?? (engines.some(({ schema }) => schema !== undefined) ? SCHEMA : undefined);
-      if (path !== undefined && engines.length > 0)
-        update(
-          join(folder, path),
-          withEngineSettings({ name, services }, schemaIn(join(folder, path)), engines),
-        );
+      if (path !== undefined && engines.length > 0) {
+        const written = schemaIn(join(folder, path));
+        await demandSecrets({ name, services }, written, plugin);
+        update(join(folder, path), withEngineSettings({ name, services }, written, engines));
+      }
       return update(file, {
         ...json,
         coterie: { ...json?.coterie, kind: 'engine', service: undefined, services: found, config: path },
       });
     }
     const { manifest, schema } = plugin;
-    if (schema !== undefined) update(join(folder, SCHEMA), schema);
+    if (schema !== undefined) {
+      const written = attempt(() => schemaIn(join(folder, json!.coterie!.config ?? SCHEMA)));
+      // Usually the file has not changed, and a build then need not load the configuration's code.
+      if (!isDeepStrictEqual(written, schema))
+        await demandSecrets({ name: plugin.name, services: [] }, written, plugin);
+      update(join(folder, SCHEMA), schema);
+    }
     update(file, {
       ...json,
       coterie: { ...json?.coterie, ...manifest, services: undefined, config: schema && SCHEMA },
     });
   }
+}
+
+/**
+ * Writing the schema anew would remove the mark "x-secret" from a setting that the code does not list as a secret.
+ * @throws CoterieError the error with which a node refuses that schema
+ */
+async function demandSecrets(
+  manifest: { readonly name: string; readonly services: readonly Service[] },
+  schema: SectionSchema | undefined,
+  plugin: unknown,
+): Promise<void> {
+  if (schema === undefined) return;
+  const { missingSchemaOf } = await import('@coterie/config');
+  missingSchemaOf({ manifest: manifest as unknown as Manifest, schema }, plugin as Plugin);
 }
 
 /** @param written has the versions of an engine in the long form, which its code does not state */
