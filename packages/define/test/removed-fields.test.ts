@@ -3,7 +3,7 @@ import { table } from '@coterie/sdk/define';
 import { type } from 'arktype';
 import * as v from 'valibot';
 import { z } from 'zod';
-import { Rollout, type Rows } from './rollout.js';
+import { Rollout, type Options, type Rows } from './rollout.js';
 
 type Row = Record<string, unknown>;
 
@@ -11,6 +11,7 @@ const User = z.object({ name: z.string() });
 const [Credit, Credits] = ['credit', 'credits'].map((name) =>
   User.extend({ [name]: z.number().default(0) }),
 ) as [z.ZodObject, z.ZodObject];
+const Wallet = z.object({ credit: z.number() });
 const ADA = { name: 'Ada', credit: 250 };
 const RENAMING = {
   up: ({ credit, ...row }: Row) => ({ ...row, credits: credit }),
@@ -63,6 +64,12 @@ describe('A rollout that removes a field and adds another', () => {
       table(z.object({ users: z.map(z.string(), User.extend({ credits: z.number().optional() })) })),
       { users: new Map([['ada', ADA]]) },
     ],
+    'a move into a new object': [table(Credit), table(User.extend({ wallet: Wallet.optional() })), ADA],
+    'a move out of a removed object': [
+      table(User.extend({ wallet: Wallet.optional() })),
+      table(Credit),
+      { name: 'Ada', wallet: { credit: 250 } },
+    ],
     'an unrelated migration': [table(Credit), table(Credits, { migrations: [UNRELATED] }), ADA],
   };
   for (const [kind, [before, after, row]] of Object.entries(RENAMES))
@@ -79,6 +86,16 @@ describe('A rollout that removes a field and adds another', () => {
       table(Optional),
       table(Credits),
       [...Array<Row>(250).fill(ADA), { name: 'Bo', credit: 'much' }],
+    ],
+    'no value obeys the rule of the new field': [
+      table(Credit),
+      table(User.extend({ stars: z.number().max(5).optional() })),
+      [ADA],
+    ],
+    'a new object has no field of the removed name': [
+      table(Credit),
+      table(User.extend({ home: z.object({ floor: z.number() }).optional() })),
+      [ADA],
     ],
     'the new field belongs to another object': [
       table(z.object({ a: Credit, b: User })),
@@ -103,6 +120,20 @@ describe('A rollout that removes a field and adds another', () => {
     );
     assert.throws(() => node.read(1), /lacks the new field credits, which/);
     assert.ok(node.read(0));
+  });
+
+  it('stops although the new field has a tighter rule, which some values of its type break', () => {
+    for (const [credits, fitting, other] of [
+      [z.int(), 250, 2.5],
+      [z.enum(['some']), 'some', 'much'],
+    ] as const) {
+      const rows = [other, fitting, other].map((credit) => ({ name: 'Ada', credit }));
+      const node = siteWith(table(Optional), rows).deploy(
+        1,
+        table(User.extend({ credits: credits.optional() })),
+      );
+      assert.match(node.reason!, UNFIT);
+    }
   });
 
   it('refuses the row before its scan has reached it', () =>
@@ -279,9 +310,138 @@ describe('A rollout that removes a table and adds another', () => {
     }
   });
 
+  it('stops for a table that only some nodes have had, unless all have been without it since', () => {
+    const siteWithUsers = (): Rollout => {
+      const site = siteWith(table(), [], 3);
+      site.deploy(1, table(), { tables: { users } }).command((rows) => rows.set(0, ADA), 'users');
+      return site;
+    };
+    for (const id of [1, 2])
+      assert.match(siteWithUsers().deploy(id, table(), { tables: { people } }).reason!, RENAMED);
+    const site = siteWithUsers().deployAll(table());
+    assert.equal(site.deploy(1, table(), { tables: { people } }).reason, undefined);
+  });
+
+  it('goes on if a second unfinished rollout only adds a further table', () => {
+    const site = siteWith(table(), [], 3);
+    site.deploy(1, table(), { tables: { people } });
+    site.deploy(2, table(), { tables: { users, people } }).command((rows) => rows.set(0, ADA), 'users');
+    assert.equal(site.deploy(1, table(), { tables: { people } }).reason, undefined);
+  });
+
   it('goes on in a rollback', () => {
     const site = siteWith(people, []).deployAll(users);
     site.node(1).fill(0, 1, ADA);
     assert.equal(site.deploy(1, people).reason, undefined);
+  });
+});
+
+describe('A rollout that changes one branch of a union', () => {
+  const amount = z.number().optional();
+  const unionOf = (...branches: z.ZodRawShape[]): Rows =>
+    table(z.union(branches.map((shape, at) => z.object({ kind: z.literal(at), ...shape }))));
+  const FIRST = { kind: 0, credit: 5 };
+  const SECOND = { kind: 1, credit: 5 };
+
+  it('stops at a rename although another branch has the old name, or the new one', () => {
+    for (const other of [{ credit: amount }, { credits: amount }, { credit: amount, credits: amount }]) {
+      const site = siteWith(unionOf({ credit: amount }, other), [FIRST, { kind: 1 }]);
+      const node = site.deploy(1, unionOf({ credits: amount }, other));
+      assert.match(node.reason!, UNFIT);
+      assert.throws(() => node.read(0), /\/credit has been removed/);
+    }
+  });
+
+  it('judges only the rows of that branch, whose rename no value of another branch refutes', () => {
+    const other = { credit: z.unknown() };
+    const rows = [FIRST, SECOND, { kind: 1, credit: 'much' }];
+    const node = siteWith(unionOf({ credit: amount }, other), rows).deploy(
+      1,
+      unionOf({ credits: amount }, other),
+    );
+    assert.throws(() => node.read(0), /has been removed/);
+    assert.deepEqual(node.read(1), SECOND);
+  });
+
+  it('goes on if the new field belongs to another branch than the removed one', () => {
+    const site = siteWith(unionOf({ credit: amount }, { credit: amount }), [FIRST, SECOND]);
+    const next = unionOf({}, { credit: amount, bonus: amount }, { debt: amount });
+    assert.equal(site.deploy(1, next).reason, undefined);
+  });
+
+  it('stops if members require the removed field in that branch, although another branch keeps it', () => {
+    const [required, optional] = [{ credit: z.number() }, { credit: amount }];
+    const reasonAfter = (before: Rows, after: Rows) => siteWith(before, []).deploy(1, after).reason;
+    assert.match(reasonAfter(unionOf(required, required), unionOf({}, required))!, /still require/);
+    assert.equal(reasonAfter(unionOf(optional, required), unionOf({}, required)), undefined);
+    assert.equal(reasonAfter(unionOf(required, required, required), unionOf(required, required)), undefined);
+  });
+});
+
+describe('A rollout that edits a pending migration', () => {
+  const migrated = (schema: z.ZodObject, ...migrations: (typeof UNRELATED)[]): Rows =>
+    table(schema, { migrations });
+  const Noted = Credits.extend({ note: z.string().optional() });
+
+  it('stops if the migration no longer moves the values of a renamed field', () => {
+    for (const schema of [Credits, User.extend({ balance: z.number().default(0) })]) {
+      const site = siteWith(table(Credit), [ADA]).deployAll(migrated(Credits, RENAMING));
+      const node = site.deployAll(migrated(Noted, RENAMING)).deploy(1, migrated(schema, UNRELATED));
+      assert.match(node.reason!, UNFIT);
+      assert.throws(() => node.read(0), /has been removed/);
+    }
+  });
+
+  it('goes on if it still moves them, or if only the schema changes', () => {
+    const reworded = { ...RENAMING, up: ({ credit: credits, ...row }: Row) => ({ ...row, credits }) };
+    const site = siteWith(table(Credit), [ADA]).deployAll(migrated(Credits, RENAMING));
+    assert.equal(site.deploy(1, migrated(Credits, reworded)).reason, undefined);
+    const other = siteWith(table(Credit), [ADA]).deployAll(migrated(User, UNRELATED));
+    assert.equal(other.deploy(1, migrated(Credits, UNRELATED)).reason, undefined);
+  });
+});
+
+describe('A rollout during which the engine gets its first write', () => {
+  /** Node 1 has the new code, and node 2 the old one. */
+  function halfway(before: Rows, after: Rows, options?: Options): Rollout {
+    const site = new Rollout(2, before, { isUnwritten: true });
+    site.install(1, after, options);
+    return site;
+  }
+
+  it('does not read a renamed field as its default, whichever node writes first', () => {
+    for (const first of [1, 2]) {
+      const site = halfway(table(Credit), table(Credits));
+      site.node(first).step();
+      site.node(2).fill(0, 1, ADA);
+      assert.throws(() => site.node(1).read(0), /has been removed/);
+      assert.match(site.settle().deploy(2, table(Credits)).reason!, UNFIT);
+    }
+  });
+
+  it('gives old code no row without a field that it requires', () => {
+    const site = halfway(table(User.extend({ credit: z.number() })), table(User));
+    site.node(1).fill(0, 1, { name: 'Bo' });
+    assert.throws(() => site.node(2).read(0), /does not fit/);
+    assert.throws(() => site.settle().node(1).fill(1, 2, { name: 'Bo' }), /still require/);
+  });
+
+  it('does not read a renamed table as empty', () => {
+    const site = halfway(table({ storedAs: 'users' }), table({ storedAs: 'people' }));
+    site.node(2).fill(0, 1, ADA);
+    assert.throws(() => site.node(1).read(0), /may be the removed table users/);
+  });
+
+  it('goes on, and can be rolled back, if its changes are safe', () => {
+    const options = { tables: { notes: table() } };
+    for (const [last, lastOptions] of [[table(Credit), options], [table(User)]] as const) {
+      const site = halfway(table(User), table(Credit), options);
+      site.node(1).fill(0, 1, ADA);
+      site.node(1).command((notes) => notes.set(0, ADA), 'notes');
+      site.node(2).fill(1, 2, { name: 'Bo' });
+      assert.deepEqual([site.node(2).read(0), site.node(1).read(1)], [ADA, { name: 'Bo', credit: 0 }]);
+      for (const id of [2, 1]) assert.equal(site.deploy(id, last, lastOptions).reason, undefined);
+      assert.equal(site.node(1).scan!.isUnproven, undefined);
+    }
   });
 });

@@ -23,6 +23,8 @@ export type Rows = TableType<unknown, unknown>;
 
 export interface Options {
   readonly maxBytes?: number;
+  /** Leaves the tables without a record, as an engine does until its first write. */
+  readonly isUnwritten?: boolean;
   /** Further tables. */
   readonly tables?: Record<string, Rows>;
   /** Replaces parts of what the node says of its code. */
@@ -151,7 +153,7 @@ export class Rollout {
     this.voters = Array.from({ length: nodes }, (_, at) => at + 1);
     for (const id of this.voters) this.members.set(id, new Member(this, id, first, options));
     this.synchronise();
-    this.settle();
+    if (options.isUnwritten !== true) this.settle();
   }
 
   get table(): CatalogTable {

@@ -96,6 +96,8 @@ export interface RecordedDefault extends Default {
 export interface TableSets {
   /** The stored names of the tables that all members declared last. */
   readonly names: readonly string[];
+  /** The tables that no member declared at that time. Any further table belongs to an unfinished rollout. */
+  readonly removed?: readonly string[];
   /** The digests of the last such sets, the oldest first. */
   readonly history: readonly string[];
   /** The digests of the sets that an operator has accepted for the current rollout. */

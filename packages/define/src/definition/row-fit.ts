@@ -3,7 +3,7 @@ import { constantDefaults, type Default } from './defaults.js';
 import { describeSchema } from './description.js';
 import { digestOfRules, hashOf } from './digest.js';
 import type { ArgumentSchema } from './spec.js';
-import { fieldsOf, type Field, type Layer } from './structure.js';
+import { demands, fieldsOf, layersOf, type Field, type Layer, type Part } from './structure.js';
 import type { RowMigration } from './table.js';
 
 /** The digests in the catalogs of 0.1.11 have 12 characters, and cannot be compared with these. */
@@ -23,6 +23,8 @@ export interface RowFit {
   readonly fields: readonly DeclaredField[];
 }
 
+export type BranchCounts = readonly [declaring: number, demanding: number, lacking: number];
+
 export interface DeclaredField {
   /** The step 0 stands for each item of a collection. */
   readonly path: readonly (string | 0)[];
@@ -30,8 +32,14 @@ export interface DeclaredField {
   readonly isRequired: boolean;
   /** Whether only some branches of a union may declare the field, so that other objects at its place lack it. */
   readonly isInBranch: boolean;
+  /** For such a field, how many branches declare it, how many of these demand it, and how many lack it. */
+  readonly branches: BranchCounts | undefined;
+  /** Whether an object at the field's place belongs to a branch, and only to branches that lack the field. */
+  isForeignTo(holder: object): boolean;
   /** Whether the value obeys this field's own rules. Never throws. */
   accepts(value: unknown): boolean;
+  /** Whether the field is known to admit strings, numbers or bigints, and the value is one of these. */
+  admitsTypeOf(value: unknown): boolean;
 }
 
 /** Returns undefined if the table accepts any row. */
@@ -61,9 +69,33 @@ export function fitOf(
     fields: fields.map((field) => ({
       path: field.path,
       isRequired: field.isDemanded && !completed.has(JSON.stringify(field.path)),
-      isInBranch: field.declarations.every(({ isAlternative }) => isAlternative),
+      ...branchesOf(field),
       accepts: (value) => accepts(field, value),
+      admitsTypeOf: (value) =>
+        /^(string|number|bigint)$/.test(typeof value) &&
+        layersOf(field.declarations).some(({ part }) =>
+          part.types?.some((type) => (type === 'enum' ? 'string' : type) === typeof value),
+        ),
     })),
+  };
+}
+
+function branchesOf({
+  path,
+  declarations,
+  branches,
+}: Field): Pick<DeclaredField, 'isInBranch' | 'branches' | 'isForeignTo'> {
+  if (!declarations.every(({ isAlternative }) => isAlternative))
+    return { isInBranch: false, branches: undefined, isForeignTo: () => false };
+  const name = path.at(-1) as string;
+  const declaring = branches.filter(({ fields }) => fields!.has(name));
+  const lacking = branches.filter(({ fields }) => !fields!.has(name));
+  const admits = (parts: readonly Part[], holder: object): boolean =>
+    parts.some((part) => attempt(() => (part.check(holder), true)));
+  return {
+    isInBranch: true,
+    branches: [declaring.length, declaring.filter((part) => demands(part, name)).length, lacking.length],
+    isForeignTo: (holder) => admits(lacking, holder) && !admits(declaring, holder),
   };
 }
 

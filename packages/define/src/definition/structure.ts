@@ -33,6 +33,8 @@ export interface Field {
   readonly declarations: readonly Layer[];
   /** Whether one of these objects refuses a value without the field, or completes it. */
   readonly isDemanded: boolean;
+  /** The objects at the field's place that belong to only some branches of a union, whether they declare it or not. */
+  readonly branches: readonly Part[];
 }
 
 /** Returns these layers with all that they wrap, refer to, or offer as branches. */
@@ -73,6 +75,7 @@ export function fieldsOf(root: Part): Field[] {
     if (places.length > MAX_PLACES) break;
     const layers = layersOf(outermost).filter(({ part }) => !above.includes(part));
     const below = [...above, ...layers.map(({ part }) => part).filter((part) => part.fields ?? part.item)];
+    const branches = layers.flatMap(({ part, isAlternative }) => (isAlternative && part.fields ? part : []));
     for (const name of new Set(layers.flatMap(({ part }) => [...(part.fields?.keys() ?? [])]))) {
       const declarations = layers.flatMap(({ part, isAlternative, givesDefaults }) => {
         const field = part.fields?.get(name);
@@ -81,7 +84,7 @@ export function fieldsOf(root: Part): Field[] {
         return { part: field, isAlternative, givesDefaults: givesDefaults && isSafe };
       });
       const isDemanded = layers.some(({ part }) => demands(part, name));
-      fields.push({ path: [...path, name], declarations, isDemanded });
+      fields.push({ path: [...path, name], declarations, isDemanded, branches });
       places.push({ path: [...path, name], outermost: declarations, above: below });
     }
     const items = layers.flatMap((layer) => {

@@ -21,14 +21,23 @@ export function digestOfTables(names: readonly string[]): string {
 /** Returns undefined unless the code with these tables may have renamed one of them. */
 export function possibleTableRename(
   keyspace: Keyspace,
-  { tableSets }: Catalog,
+  { tables, tableSets }: Catalog,
   own: readonly string[],
 ): TableRename | undefined {
   if (tableSets === undefined) return undefined;
-  const { names, history, acceptedByOperator = [] } = tableSets;
-  const from = names.filter((name) => !own.includes(name) && rowCountOf(keyspace, name) > 0);
-  if (from.length === 0 || [...history, ...acceptedByOperator].includes(digestOfTables(own)))
+  const { names, removed = [], history, acceptedByOperator = [] } = tableSets;
+  const all = tables.map(({ name }) => name);
+  const gone = all.filter(
+    (name) => !own.includes(name) && !removed.includes(name) && rowCountOf(keyspace, name) > 0,
+  );
+  if (gone.length === 0 || [...history, ...acceptedByOperator].includes(digestOfTables(own)))
     return undefined;
   const to = own.filter((name) => !names.includes(name) && rowCountOf(keyspace, name) === 0);
-  return to.length > 0 ? { from, to } : undefined;
+  // A table that has followed all the empty ones belongs to later code. The tables of the first records have no order.
+  const isLater = (name: string): boolean =>
+    history.length > 0 &&
+    !names.includes(name) &&
+    to.every((each) => all.slice(0, all.indexOf(name)).includes(each));
+  const from = gone.filter((name) => !isLater(name));
+  return from.length > 0 && to.length > 0 ? { from, to } : undefined;
 }

@@ -5,11 +5,22 @@ import { attempt } from '@coterie/contract';
 import { addDefaults, lacksDefault } from '../definition/defaults.js';
 import { abandonedDefaults } from '../definition/recorded-defaults.js';
 import type { CatalogTable } from '../definition/catalog.js';
+import { hashOf } from '../definition/digest.js';
 import { holdersOf, ownField, titleOfPath, valuesAt } from '../definition/field-paths.js';
 import { outlineOf, possibleRenames, type Outline } from '../definition/outline.js';
-import { baselineOf, isScan, type PossibleRename, type Requirement, type Scan } from '../definition/scans.js';
+import type { DeclaredField } from '../definition/row-fit.js';
+import {
+  baselineOf,
+  isScan,
+  scanOf,
+  type PossibleRename,
+  type Requirement,
+  type Scan,
+} from '../definition/scans.js';
+import { isPlainObject, type Path } from '../definition/structure.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import type { Keyspace } from '../storage/keyspace.js';
+import type { WriteSet } from '../storage/write-set.js';
 import { presenceKey } from './derived-entries.js';
 import { TemporaryError, decodeRow } from './rows.js';
 
@@ -29,8 +40,41 @@ export function initialRenames(
   schema: TableSchema,
 ): PossibleRename[] {
   const before = storedOutline(keyspace, baselineOf(table));
-  const unfinished = table.derived?.filter(isScan).flatMap((scan) => storedOutline(keyspace, scan) ?? []);
-  return before === undefined ? [] : possibleRenames(before, unfinished ?? [], outlineOf(schema));
+  const own = outlineOf(schema);
+  const unfinished =
+    table.derived?.filter(isScan).flatMap((scan) => storedOutline(keyspace, scan) ?? []) ?? [];
+  // No outline has been that of all members, so any other one may be the previous one.
+  if (before === undefined) return unfinished.flatMap((other) => possibleRenames(other, [], own));
+  const renames = possibleRenames(before, unfinished, own);
+  const { shape, pending } = before;
+  // The earlier check holds only for the migrations that it has seen.
+  const isEdited =
+    pending && table.oldestShape < shape && pending.migrations !== hashOfMigrations(schema, shape);
+  return isEdited ? [...renames, ...possibleRenames(pending.origin, [], own)] : renames;
+}
+
+/** Completes the scan that has just been added for this schema, and the scans that could not know of it. */
+export function relateScan(writes: WriteSet, table: CatalogTable, schema: TableSchema): void {
+  const scan = scanOf(table, schema.fit?.digest);
+  if (scan === undefined) return;
+  const before = storedOutline(writes, baselineOf(table));
+  const own = outlineOf(schema);
+  if (before !== undefined) {
+    const origin = table.oldestShape < before.shape ? before.pending?.origin : before;
+    if (origin === undefined || origin.shape >= own.shape || table.oldestShape >= own.shape) return;
+    const { shape, fields } = origin;
+    const pending = { origin: { shape, fields }, migrations: hashOfMigrations(schema, own.shape) };
+    return writes.set(presenceKey(scan), JSON.stringify({ ...own, pending }));
+  }
+  for (const other of table.derived as Scan[]) {
+    const theirs = other.isUnproven === true ? storedOutline(writes, other) : undefined;
+    const renames = theirs ? possibleRenames(own, [], theirs) : [];
+    if (renames.length > 0) other.renames = [...(other.renames ?? []), ...renames];
+  }
+}
+
+function hashOfMigrations({ migrations }: TableSchema, shape: number): string {
+  return hashOf(JSON.stringify(migrations.slice(0, shape).map(({ up }) => String(up))));
 }
 
 /**
@@ -38,18 +82,23 @@ export function initialRenames(
  * @param row without its defaults
  */
 export function unrefuted(
-  { fit }: TableSchema,
+  schema: TableSchema,
   renames: readonly PossibleRename[],
   row: unknown,
 ): readonly PossibleRename[] {
   const left = renames.map(({ from, to }) => {
-    const values = valuesAt(row, from).filter(isValue);
+    const holders = holdersLosing(schema, row, from);
     const fits = (name: string): boolean => {
-      const title = titleOfPath([...from.slice(0, -1), name]);
-      const field = fit!.fields.find(({ path }) => titleOfPath(path) === title)!;
-      return values.every((value) => field.accepts(value));
+      const field = fieldAt(schema, [...from.slice(0, -1), name])!;
+      // A rename may come with a tighter rule, so only a value of another type refutes it.
+      return holders.every(
+        (holder) =>
+          field.admitsTypeOf(ownField(holder, from.at(-1)!)) ||
+          wouldTake(schema, field, from, holder) ||
+          field.isForeignTo(holder),
+      );
     };
-    return { from, to: values.length === 0 ? to : to.filter(fits) };
+    return { from, to: holders.length === 0 ? to : to.filter(fits) };
   });
   const isSame = left.every(({ to }, at) => to.length === renames[at]!.to.length);
   return isSame ? renames : left.filter(({ to }) => to.length > 0);
@@ -65,9 +114,16 @@ export function renameIn(
   row: unknown,
 ): string | undefined {
   for (const { from, to } of unrefuted(schema, renames, row))
-    for (const holder of holdersOf(row, from)) {
-      const missing = to.filter((name) => ownField(holder, name) === undefined);
-      if (missing.length > 0 && isValue(ownField(holder, from.at(-1)!)))
+    for (const holder of holdersLosing(schema, row, from)) {
+      const missing = to.filter((name) => {
+        const field = fieldAt(schema, [...from.slice(0, -1), name])!;
+        return (
+          ownField(holder, name) === undefined &&
+          wouldTake(schema, field, from, holder) &&
+          !field.isForeignTo(holder)
+        );
+      });
+      if (missing.length > 0)
         return `${titleOfPath(from)} has been removed, and the row lacks the new field ${missing.join(' or ')}, ${RENAME_REASON}`;
     }
   return undefined;
@@ -103,6 +159,36 @@ export function checkRequired(schema: TableSchema, required: readonly Requiremen
       throw new TemporaryError(
         `a row of ${schema.name} lacks ${titleOfPath(path)}, which nodes with the earlier code still require`,
       );
+}
+
+/** The objects of a row that have a value in a removed field. Other branches of a union may still have that field. */
+function holdersLosing(schema: TableSchema, row: unknown, path: Path): Record<string, unknown>[] {
+  return holdersOf(row, path).filter(
+    (holder) =>
+      isValue(ownField(holder, path.at(-1)!)) && fieldAt(schema, path)?.isForeignTo(holder) !== false,
+  );
+}
+
+/** Whether a new field fits a removed value, also if a field has only moved into a new object or out of a removed one. */
+function wouldTake(
+  schema: TableSchema,
+  field: DeclaredField,
+  from: Path,
+  holder: Record<string, unknown>,
+): boolean {
+  const value = ownField(holder, from.at(-1)!);
+  const inner = isPlainObject(value) ? ownField(value, field.path.at(-1)!) : undefined;
+  return (
+    field.accepts(value) ||
+    fieldAt(schema, [...field.path, from.at(-1)!])?.accepts(value) === true ||
+    (isValue(inner) && field.accepts(inner))
+  );
+}
+
+function fieldAt({ fit }: TableSchema, wanted: Path): DeclaredField | undefined {
+  return fit!.fields.find(
+    ({ path }) => path.length === wanted.length && path.every((step, at) => step === wanted[at]),
+  );
 }
 
 /** A null is no evidence, because the new field may express the absence of a value in another way. */

@@ -10,9 +10,19 @@ import {
   type CatalogIndex,
   type CatalogTable,
 } from '../../definition/catalog.js';
-import { MAX_REMEMBERED, digestOf, historyWith, isScan, isUnproven, scanOf } from '../../definition/scans.js';
+import { DIGEST_CHARS } from '../../definition/row-fit.js';
+import {
+  MAX_REMEMBERED,
+  NO_SCHEMA,
+  digestOf,
+  historyWith,
+  isScan,
+  isUnproven,
+  scanOf,
+} from '../../definition/scans.js';
 import { digestOfTables, possibleTableRename } from '../../definition/table-sets.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
+import { relateScan } from '../../handlers/field-changes.js';
 import { isStored, type DeclaredIndex, type TableSchema } from '../../definition/table-schema.js';
 import { nextScanChange } from './scan-changes.js';
 
@@ -83,7 +93,13 @@ function nextChange(
   if (table === undefined) return addTable(schema, peers);
   if (table.clearing !== undefined) return undefined;
   const ofScan = nextScanChange(keyspace, schema, table, peers);
-  if (ofScan !== undefined) return (copy, writes) => ofScan(named(copy.tables, table.name)!, writes, copy);
+  if (ofScan !== undefined)
+    return (copy, writes) => {
+      const own = named(copy.tables, table.name)!;
+      const hadScan = scanOf(own, digestOf(schema)) !== undefined;
+      ofScan(own, writes, copy);
+      if (!hadScan) relateScan(writes, own, schema);
+    };
   let change = dropUnused(schema, table, peers);
   for (const index of schema.indexes) change ??= addIndex(table, index);
   return change;
@@ -105,13 +121,21 @@ function noteTables(
   const digest = digestOfTables(names);
   const isEqual = ({ tables = [] }: CodeSummary): boolean =>
     digestOfTables(tables.map(({ name }) => name)) === digest;
-  const { history, acceptedByOperator } = catalog.tableSets ?? {};
+  const removed = catalog.tables
+    .map(({ name }) => name)
+    .filter((name) => !names.includes(name) && !peers.codes.some(({ tables }) => named(tables, name)));
+  const sets = catalog.tableSets;
   const isDue =
-    history?.at(-1) === digest
-      ? acceptedByOperator !== undefined && peers.lacking(isEqual).length === 0
+    sets?.history.at(-1) === digest
+      ? (sets.acceptedByOperator !== undefined || `${sets.removed ?? []}` !== `${removed}`) &&
+        peers.lacking(isEqual).length === 0
       : peers.codes.every(isEqual);
-  if (!isDue) return undefined;
-  return (copy) => void (copy.tableSets = { names, history: historyWith(history, digest) });
+  if (isDue)
+    return (copy) => void (copy.tableSets = { names, removed, history: historyWith(sets?.history, digest) });
+  if (sets !== undefined) return undefined;
+  // The first record falls into a rollout, and no member knows which code is the earlier one.
+  const common = names.filter((name) => peers.codes.every(({ tables }) => named(tables, name)));
+  return (copy) => void (copy.tableSets = { names: common, removed, history: [] });
 }
 
 /**
@@ -152,8 +176,18 @@ export function hasSameExpiry({ storedAs, expiry }: TableSchema, { tables }: Cod
 /** A new table has no earlier rows, so its `expires` waits for no absent voter. */
 function addTable({ storedAs: name, shape: own, expiry }: TableSchema, { codes }: Peers): CatalogChange {
   const shape = Math.min(own, ...codes.map(({ tables }) => named(tables, name)?.shape ?? Infinity));
+  const digests = new Set(codes.flatMap(({ tables }) => named(tables, name)?.digest ?? []));
+  // In a rollout, no member knows which schema is the earlier one, so each counts as new. One of 0.1.11 may be the same.
+  const isContested = [...digests].filter(({ length }) => length === 0 || length === DIGEST_CHARS).length > 1;
   return ({ tables }) =>
-    void tables.push({ name, shape, oldestShape: shape, indexes: [], expiry: expiry?.signature });
+    void tables.push({
+      name,
+      shape,
+      oldestShape: shape,
+      indexes: [],
+      expiry: expiry?.signature,
+      ...(isContested && { history: [NO_SCHEMA] }),
+    });
 }
 
 function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): CatalogChange | undefined {
