@@ -327,7 +327,8 @@ describe('an unchanged schema', function () {
 
   it('checks no stored row after a restart, and none that is read', async () => {
     let checks = 0;
-    const counting = Device.refine(() => ++checks > 0);
+    // A refinement that refers to a variable would make each start scan the table.
+    const counting = Device.overwrite((row) => (checks++, row));
     const code = codeOf(table(counting));
     const site = await Site.of(plain, { rows: 200 });
     await site.rollOut(code);
