@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { AdminClient } from '@coterie/engine-admin/client';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { ROOT, temporaryFolder, type StreamServer } from '@coterie/test-support';
@@ -40,6 +41,8 @@ describe('"coterie cluster"', () => {
   let server: StreamServer;
   /** The command lines that have started a daemon or enabled a unit. */
   let launched: string[];
+  /** What systemd says about every unit. */
+  let properties: Readonly<Record<string, string>>;
 
   function write(path: string, text: string): void {
     fs.mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -59,7 +62,8 @@ describe('"coterie cluster"', () => {
       launched.push(args.slice(1).join(' '));
       fs.symlinkSync(join(server.runDir, SOCKET_NAME), join(root, 'run', SOCKET_NAME));
     }
-    done(null, { stdout: '' });
+    if (args[0] === 'stop') fs.rmSync(join(root, 'run', SOCKET_NAME));
+    done(null, { stdout: properties[args.at(-2)!] ?? '' });
   }
 
   async function simulate(nodes: SimulatedCluster): Promise<void> {
@@ -70,7 +74,7 @@ describe('"coterie cluster"', () => {
   beforeEach(() => {
     root = fs.realpathSync(temporaryFolder('coterie-machine-'));
     project = join(root, 'shop');
-    launched = [];
+    [launched, properties] = [[], {}];
     write('shop/package.json', template('package.json'));
     write('shop/corosync.conf', GENERATED);
     write('shop/authkey', 'the generated key');
@@ -171,6 +175,55 @@ describe('"coterie cluster"', () => {
       writeUnit(project);
       await create(project);
       assert.deepEqual(launched, [`${project}/shop.service`]);
+    });
+  });
+
+  describe('restore', () => {
+    /** Stands for "coterie restore --json -- FILE FOLDER". */
+    const UNPACK = `require('node:fs').mkdirSync(process.argv.at(-1) + '/shop.store', { recursive: true });
+      console.log('{ "records": { "shop": 1 } }');`;
+
+    /** @param path the configuration file of the running daemon */
+    function restore(installedIn: string, path: string): Promise<unknown> {
+      const admin = { read: async () => ({ path, text: '' }), async [Symbol.asyncDispose]() {} };
+      pretend(AdminClient, { connect: async () => admin });
+      return coterie(installedIn, 'restore', 'monday.backup');
+    }
+    const state = (): string[] => fs.readdirSync(join(root, 'state'));
+
+    beforeEach(async () => {
+      await simulate(cluster({ nodes: 1, plugins: [shop] }));
+      c.start();
+      await c.run(1000);
+      for (const folder of ['state', 'run/systemd/system'])
+        fs.mkdirSync(join(root, folder), { recursive: true });
+      fs.symlinkSync(join(server.runDir, SOCKET_NAME), join(root, 'run', SOCKET_NAME));
+      write('shop/node_modules/@coterie/cli/bin/coterie.js', UNPACK);
+      properties = { LoadState: 'loaded', WorkingDirectory: project };
+    });
+
+    it("restarts a project's unit if the daemon runs with the project's file", async () => {
+      await restore(project, join(project, 'corosync.conf'));
+      assert.deepEqual([launched, state()], [['shop.service'], ['shop.store']]);
+    });
+
+    it("restarts the machine's unit if the daemon runs with the machine's file, also from a project", async () => {
+      await restore(project, '/etc/coterie/corosync.conf');
+      assert.deepEqual([launched, state()], [['coterie.service'], ['shop.store']]);
+    });
+
+    it('changes nothing if the daemon belongs to another project or another installation', async () => {
+      await assert.rejects(restore(project, join(root, 'corosync.conf')), /cannot restart it/);
+      await assert.rejects(
+        restore(join(root, 'system'), join(project, 'corosync.conf')),
+        /cannot restart it/,
+      );
+      properties = { ...properties, WorkingDirectory: root };
+      await assert.rejects(
+        restore(project, join(project, 'corosync.conf')),
+        /WorkingDirectory of shop\.service/,
+      );
+      assert.deepEqual([launched, state()], [[], []]);
     });
   });
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { FORMAT, SEAL_KEY, Seal, encode, keyBytes } from '../dist/format.js';
 import { Corruption } from '../dist/level-errors.js';
 import { DATA, LOG, bytesOf } from '../dist/level-files.js';
 import { Tally } from '../dist/tally.js';
-import { commit, storeIn, temporaryFolders } from './folder.js';
+import { commit, life, storeIn, temporaryFolders } from './folder.js';
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 type Options = { readonly sync?: boolean } | undefined;
@@ -57,6 +57,30 @@ describe('a commit of a store', () => {
     await store.close();
     assert.deepEqual(syncs, [true, true, true, true]);
   });
+
+  for (const isLost of [false, true])
+    it(`${isLost ? 'fails if a table is lost' : 'succeeds'} while compactions delete tables that were just listed`, async () => {
+      const folder = newFolder();
+      await life(folder, { first: '' });
+      const store = storeIn(folder);
+      await store.load();
+      const level = ClassicLevel.prototype as unknown as { getProperty: Method };
+      const { getProperty } = level;
+      let deleted = 900;
+      // Each listing has a further table, whose file is gone when the check looks for it.
+      mock.method(level, 'getProperty', function (this: unknown, name: string) {
+        return `${String(getProperty.call(this, name))} ${deleted++}:100\n`;
+      });
+      const path = join(folder, 'rows.store');
+      const table = readdirSync(path).find((name) => name.endsWith('.ldb'))!;
+      // A change of the folder makes the store look at all its files again.
+      writeFileSync(join(path, 'other'), '');
+      if (isLost) rmSync(join(path, table));
+      const result = await commit(store, { second: '' }).catch(String);
+      await store.close();
+      assert.ok(deleted > 900);
+      assert.match(result ?? 'stored', isLost ? new RegExp(LOST) : /^stored$/);
+    });
 });
 
 describe('the database of a store', () => {
