@@ -151,6 +151,31 @@ describe('The local dependencies of an added tarball', () => {
       assert.deepEqual(add(plugin('prices', '2.0.0'), second), ['2.0.0']);
     });
 
+    it('get a library that was rebuilt with the same version, unless another plugin may need the earlier build', () => {
+      const build = (content: string): string => pack('money', {}, [file(content)]);
+      build('first.js');
+      add(plugin('tax', '1.0.0'));
+      assert.deepEqual(add(plugin('tax', '1.0.0')), []);
+      build('second.js');
+      assert.deepEqual(add(plugin('tax', '1.0.0')), ['1.0.0']);
+      assert.deepEqual(add(plugin('prices', '1.0.0')), []);
+      const third = build('third.js');
+      assert.throws(() => add(plugin('tax', '1.0.0')), /money 1\.0\.0, which prices uses/);
+      assert.deepEqual(add(plugin('tax', '1.0.0'), third), ['1.0.0']);
+    });
+
+    it('are refused if the folder of a library has another version, until the command names its tarball', () => {
+      const tax = pack('tax', { ...SERVICE, dependencies: { money: 'file:../money' } });
+      const develop = (version: string): void =>
+        writeFileSync(join(folder, 'money/package.json'), JSON.stringify({ name: 'money', version }));
+      add(tax, money('1.0.0'));
+      develop('1.0.0');
+      assert.deepEqual(add(tax), []);
+      develop('2.0.0');
+      assert.throws(() => add(tax), /name the tarballs of both packages/);
+      assert.deepEqual(add(tax, money('2.0.0')), ['2.0.0']);
+    });
+
     it('upgrade a plugin, but never downgrade it', () => {
       for (const version of ['1.0.0', '1.1.0-rc.1']) {
         money(version, SERVICE);

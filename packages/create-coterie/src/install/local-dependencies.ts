@@ -5,7 +5,9 @@
  * then share one copy of a library, so they have to agree on its version.
  */
 import { basename, dirname, join, normalize, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { CoterieError } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk/internal';
 import lt from 'semver/functions/lt.js';
 import satisfies from 'semver/functions/satisfies.js';
 import valid from 'semver/functions/valid.js';
@@ -69,7 +71,9 @@ export function withLocalDependencies(
     for (const dependency of dependencies) {
       const { name } = dependency;
       const wanted = versionOf(dependency, request);
-      if (!requests.some((each) => each.name === name) && !isInstalled(name, wanted, project))
+      const isPresent = (): boolean =>
+        isInstalled(name, wanted, project) && !isOtherBuild(dependency, request, project);
+      if (!requests.some((each) => each.name === name) && !isPresent())
         requests.push(find(dependency, request, project));
       const requested = requests.find((each) => each.name === name);
       const chosen = requested ? packageOf(requested) : listedPackage(name, project);
@@ -119,6 +123,20 @@ function isInstalled(name: string, wanted: string | null, project: string): bool
   return wanted === null || present === null || (isLibrary(json) ? present === wanted : !lt(present, wanted));
 }
 
+/** Whether the path leads to other code than the project's library has. A private library often keeps its version. */
+function isOtherBuild({ name, path }: LocalDependency, dependent: Request, project: string): boolean {
+  const present = listedPackage(name, project);
+  if (!isLibrary(present)) return false;
+  const source = resolve(dirname(dependent.path!), path);
+  const ofFolder = attempt(() => readPackageJson(source));
+  if (ofFolder?.name === name) return ofFolder.version !== present.version;
+  if (packageJsonIn(source)?.name !== name || !isVendored(name, project)) return false;
+  // The project's copy may have been repacked with another package.json.
+  const filesOf = (tarball: string): Map<string, unknown> =>
+    new Map(unpack(tarball, (file) => file !== 'package.json').map((file) => [file.path, file.data]));
+  return attempt(() => !isDeepStrictEqual(filesOf(source), filesOf(listedPath(name, project)!))) ?? false;
+}
+
 function isLibrary(json: PackageJson | undefined): json is PackageJson {
   return json !== undefined && json.coterie === undefined;
 }
@@ -162,13 +180,14 @@ function refuseConflict(request: Request, demands: readonly Demand[]): void {
   );
 }
 
-/** Keeps the command from replacing a library by itself if it cannot tell which version the library's users need. */
+/** Keeps the command from replacing a library by itself if it cannot tell which build the library's users need. */
 function refuseGuess({ name = '', path }: Request, staying: readonly Demand[], project: string): void {
   if (!Object.hasOwn(dependenciesOf(readPackageJson(project)), name)) return;
   const present = listedPackage(name, project);
   if (!isLibrary(present)) return;
+  const isRebuilt = packageJsonIn(path!)?.version === present.version;
   const user = isVendored(name, project)
-    ? staying.find((each) => each.name === name && each.range === '*')?.dependent
+    ? staying.find((each) => each.name === name && (isRebuilt || each.range === '*'))?.dependent
     : 'the project itself';
   if (user === undefined) return;
   throw new CoterieError(
