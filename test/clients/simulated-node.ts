@@ -7,20 +7,21 @@ const bytesOf = ({ buffer, byteOffset, byteLength }: DataView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
 /**
- * Passes the requests of real clients to node 1.
+ * Passes the requests of real clients to a node.
  * @param refusesUnknown whether the clients of an engine that the node lacks are refused, instead of getting no answers
  */
 export function serve(
   c: SimulatedCluster,
   onRequest?: (service: number) => void,
   refusesUnknown = false,
+  nodeId = 1,
 ): Promise<StreamServer> {
   const simulated = new Map<Client, SimulatedClient>();
   const services = new Map<Client, number>();
   return StreamServer.start({
-    nodeId: 1,
+    nodeId,
     connect(client, service) {
-      const program = c.node(1).connect(service);
+      const program = c.node(nodeId).connect(service);
       if (refusesUnknown && program.refused && program.refused.error !== CsError.TRY_AGAIN) return false;
       program.onFrame = ({ kind, id, error, body }) =>
         kind === 'event'

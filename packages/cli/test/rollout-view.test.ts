@@ -11,11 +11,10 @@ function seen(keys: Keys, { members = [1, 2, 3], quorate = true, nonVoters = [] 
   const listed = [1, 2, 3].map((id) => [`nodelist.node.${id - 1}.nodeid`, id] as const);
   const all = [...listed, ...Object.entries({ 'nodelist.local_node_pos': 0, ...keys })];
   const votes = { quorate, expected: 3, total: 3, needed: 2, flags: [], nonVoters };
-  const status = snapshot(
-    new Map(all.map(([key, held]) => [key, typeof held === 'string' ? value.string(held) : value.u32(held)])),
-    { ring: '1.4', quorate, members, votes },
+  const read = new Map(
+    all.map(([key, held]) => [key, typeof held === 'string' ? value.string(held) : value.u32(held)]),
   );
-  return viewOf(status, 1, 'all');
+  return viewOf(read, snapshot(read, { ring: '1.4', quorate, members, votes }), 1, 'all');
 }
 
 describe('The status of a node in a rollout', () => {
@@ -56,6 +55,11 @@ describe('The status of a node in a rollout', () => {
       'runtime.services.tax.failure': 'deliver threw',
     });
     assert.deepEqual(bugs, ['put threw', 'the engine tax: deliver threw']);
+  });
+
+  it('has a bad disk if the state folder is read-only', () => {
+    assert.equal(seen({}).hasBadDisk, false);
+    assert.equal(seen({ 'runtime.state.unwritable': 'EROFS' }).hasBadDisk, true);
   });
 
   it('demands a host for a daemon without a vote, but not for a member without one', () => {

@@ -202,6 +202,18 @@ describe('"coterie rollout"', () => {
       assert.deepEqual([cluster.starts, installed()], [[], 'old old old']);
     });
 
+    it('not if its own state cannot be read, while the cluster needs it', async () => {
+      const look = one.look.bind(one);
+      let looks = 0;
+      one.onInstall = () => {
+        three.pid = undefined;
+        // The node reads its state itself before it asks the command.
+        one.look = () => (++looks === 2 ? Promise.reject(new Error('EMFILE')) : look());
+      };
+      await cluster.rollout('new');
+      assert.deepEqual(cluster.starts, []);
+    });
+
     it('not if the session of another is lost, or Pacemaker has started', async () => {
       for (const event of [() => three.disconnect(), () => (one.hasPacemaker = true)]) {
         one.onInstall = event;
@@ -354,6 +366,14 @@ describe('"coterie rollout"', () => {
       assert.deepEqual([installed(), nodes[0]!.onTrial], ['new? old old', true]);
     });
 
+    it('does not restore a needed node because all nodes are synchronising for a moment', async () => {
+      showsIfNew(one, (age) => (age < 1000 ? { ...UNREADY, bugs: ['put threw'] } : {}));
+      two.shows = () => (one.running === 'new' && cluster.time < 1000 ? UNREADY : {});
+      one.onStart = () => (three.pid = undefined);
+      await cluster.rollout('new');
+      assert.deepEqual(cluster.starts, ['1 new']);
+    });
+
     it('restores a node that keeps all others from being ready', async () => {
       use({ votes: [1, 1], twoNode: true });
       for (const host of cluster.hosts)
@@ -423,6 +443,18 @@ describe('"coterie rollout"', () => {
       assert.equal(installed(), 'new old old');
       assert.deepEqual([(await cluster.rollout('new')).text, cluster.starts], ['', ALL_NEW]);
     });
+
+    for (const [voters, left] of [
+      [[1], 'old old old'],
+      [[1, 2], 'new? old old'],
+      [[1, 2, 3], 'old old old'],
+    ] as const)
+      it(`to ${left.includes('?') ? 'stay on trial' : 'go back'} if an engine has the voters ${voters.join(' ')}`, async () => {
+        one.onStart = () => one.disconnect();
+        showsIfNew(one, () => ({ bugs: ['put threw'], voters: { tally: voters } }));
+        await cluster.rollout('new');
+        assert.equal(installed(), left);
+      });
 
     for (const [title, isNeeded, force, left] of [
       ['to go back', false, false, 'old old old'],

@@ -117,9 +117,9 @@ export class Host implements Machine {
     const isQuorate = provider !== undefined || total >= needed;
     return {
       ...{ node: this.id, release: '1.0.0', ring: '1.1', members: up, blocked: undefined, bugs: [] },
-      problems: {},
+      ...{ problems: {}, voters: {}, hasBadDisk: false },
       absent: hosts.map(({ id }) => id).filter((id) => !up.includes(id)),
-      votes: provider ?? { own: votes[this.id - 1]!, device: cast, total, needed },
+      votes: provider ?? { own: votes[this.id - 1]!, device: cast, total, needed, isLenient: false },
       waiting: !isQuorate ? 'no quorum' : age < 2000 ? 'it is starting' : undefined,
       plugins: { stock: this.running },
       ...this.shows(this.running, age),

@@ -43,6 +43,8 @@ export interface Votes {
   readonly device: number;
   readonly total: number;
   readonly needed: number;
+  /** Whether the rules of quorum let an engine serve on a ring that lacks most of its voters. */
+  readonly isLenient: boolean;
 }
 
 /** What a daemon that answers says of itself and its ring. */
@@ -56,6 +58,10 @@ export interface View {
   readonly absent: readonly number[];
   /** `all` if every ring is quorate, and `unknown` if the quorum provider counts no votes. */
   readonly votes: Votes | 'all' | 'unknown';
+  /** The voters of each replicated engine that runs on this node, and is not retired. */
+  readonly voters: Readonly<Record<string, readonly number[]>>;
+  /** Whether the disk hangs or is read-only. The node stays ready as long as the disks of the others suffice. */
+  readonly hasBadDisk: boolean;
   /** Why the node is not ready. */
   readonly waiting: string | undefined;
   /** Why waiting will not make it ready. */

@@ -11,6 +11,7 @@ import {
   type Requests,
   type Survey,
 } from './protocol.js';
+import { engineThatNeeds } from './quorum-without.js';
 
 /** Milliseconds for which one process has to be ready. */
 const SOAK = 10_000;
@@ -152,10 +153,12 @@ export class Step implements Requests {
     if (answer !== undefined) return answer === '' ? undefined : answer;
     if (direction === 'forward') return 'the connection was lost before the restart';
     // Alone, the node knows the votes of the others, but not whether they are ready.
-    const votes = (await this.machine.look()).view?.votes;
-    const isNeeded =
-      typeof votes === 'object' && votes.total >= votes.needed && votes.total - votes.own < votes.needed;
-    return isNeeded && !this.change.force ? 'the cluster would lose quorum without it' : undefined;
+    const { view } = await this.machine.look();
+    if (this.change.force || typeof view?.votes !== 'object') return undefined;
+    const { own, total, needed } = view.votes;
+    if (total >= needed && total - own < needed) return 'the cluster would lose quorum without it';
+    const others = view.members.filter((node) => node !== view.node).map((node) => ({ ...view, node }));
+    return engineThatNeeds(view, others, true);
   }
 
   /**

@@ -10,12 +10,14 @@ import {
   type Look,
   type Outcome,
 } from './protocol.js';
-import { shortfallOf } from './quorum-without.js';
+import { engineThatNeeds, readyAmong, shortfallOf } from './quorum-without.js';
 import type { Session } from './session.js';
 
 /** Milliseconds in which the others recover from the last restart, and a quorum device casts its vote again. */
 const SETTLING = 60_000;
 const POLL = 1000;
+/** Milliseconds after which the unreadiness of all nodes is more than the synchronisation of a new ring. */
+const STANDSTILL = 3000;
 
 export interface Surroundings {
   connect(host: string): Session;
@@ -93,11 +95,9 @@ export class Walk {
   }
 
   private async forward(): Promise<string[]> {
-    const rank = ({ look }: Node): number =>
-      look.isOnTrial ? 0 : look.pid === undefined ? 1 : isReady(look) ? 3 : 2;
     const hasNewCode = ({ look, survey }: Node): boolean => look.isOnTrial || survey.isCurrent;
     const bugs = this.nodes.flatMap((node) => (hasNewCode(node) ? [] : (node.look.view?.bugs ?? [])));
-    for (const node of this.nodes.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const node of this.nodes.toSorted((a, b) => this.rank(a) - this.rank(b))) {
       const { host, session, survey, look } = node;
       if (survey.isCurrent && !look.isOnTrial) {
         this.surroundings.say(`${host} runs these plugins already`);
@@ -117,6 +117,16 @@ export class Walk {
       this.surroundings.say(`${host} has passed`);
     }
     return [];
+  }
+
+  /** A node that an engine needs comes last, because the steps of the others may give that engine further voters. */
+  private rank({ look }: Node): number {
+    const { view, pid, isOnTrial } = look;
+    const others = readyAmong(this.nodes.map((node) => node.look).filter((other) => other !== look));
+    const isNeeded = view !== undefined && engineThatNeeds(view, others, isOnTrial) !== undefined;
+    // An unready node may be waiting for a blocked one.
+    const ranks = [isOnTrial, pid === undefined, view?.blocked !== undefined, !isReady(look), true];
+    return ranks.indexOf(true) + (isNeeded ? ranks.length : 0);
   }
 
   /** @param elsewhere the engines of the other nodes */
@@ -161,18 +171,21 @@ export class Walk {
     direction: Direction,
     isImminent = true,
   ): Promise<string | undefined> {
-    for (let waited = 0; ; waited += POLL) {
+    const index = this.nodes.findIndex((node) => node.session === session);
+    const surveyed = this.nodes[index]!.look;
+    const isOnTrial = direction === 'back' || surveyed.isOnTrial;
+    for (let waited = 0, servedAt = 0; ; waited += POLL) {
       const looks = await Promise.all(this.nodes.map((node) => lookAt(node.session)));
-      const own = looks[this.nodes.findIndex((node) => node.session === session)];
+      const own = looks[index];
       const others = looks.filter((look) => look !== own).filter((look) => look !== undefined);
+      if (looks.some((look) => look === undefined || isReady(look))) servedAt = waited;
       // With `two_node`, a version that fails on one node can stop both, and only its removal helps.
-      const isOnlyWayOut =
-        direction === 'back' && looks.every((look) => look !== undefined && !isReady(look));
-      const isFree = this.change.force || own?.pid === undefined || isOnlyWayOut;
-      const shortfall = isFree ? undefined : shortfallOf(others);
+      const isOnlyWayOut = direction === 'back' && waited - servedAt >= STANDSTILL;
+      const isFree = this.change.force || (own !== undefined && own.pid === undefined) || isOnlyWayOut;
+      const shortfall = isFree ? undefined : shortfallOf(others, own?.view ?? surveyed.view, isOnTrial);
       this.hasStopped ||= shortfall === undefined && isImminent;
       if (shortfall === undefined) return undefined;
-      if (!this.hasStopped || waited >= SETTLING)
+      if ((!this.hasStopped && direction === 'forward') || waited >= SETTLING)
         return `${shortfall}. Bring the other nodes back, or accept the interruption with --force`;
       if (waited === 5 * POLL) this.surroundings.say(`${session.host} waits, because ${shortfall}`);
       await this.surroundings.sleep(POLL);

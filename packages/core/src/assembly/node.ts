@@ -313,7 +313,7 @@ export class NodeParts {
           this.progress.sampled(interval);
           this.leases?.paused(paused);
           // This poll notices new commits, because their age counts from the first poll that finds them.
-          this.commitAge();
+          this.stateKeys.showLag(this.commitAge());
         },
         timeoutsAdapted: (milliseconds) => this.lengthened.changed(milliseconds),
         timeoutsOutdated: (reason) => {

@@ -10,6 +10,8 @@ const NO = value.string('no');
 const MAX_TEXT_CHARS = 4000;
 /** How often a node checks whether data without an engine is still in its folder. */
 const FOLDER_INTERVAL_MS = 2000;
+/** An engine refuses requests once a new ring has waited this long for a disk that it needs. */
+const LAG_MS = 5000;
 
 /** Calls `act` when a client sets `key` to anything but "no", and resets the key (force_gather_notify_fn in main.c). */
 export function onDemand(database: Database, key: string, act: () => void): void {
@@ -92,6 +94,11 @@ export class StateKeys {
   discarded(engine: string, why: string): void {
     // The number makes each event a change of the key.
     this.show('runtime.state.discarded', `${++this.discards}: ${engine}: ${why}`);
+  }
+
+  /** A node with a hung disk stays ready, but a rollout must not count on it. */
+  showLag(commitAge: number): void {
+    this.show('runtime.state.lagging', commitAge < LAG_MS ? '' : 'yes');
   }
 
   update(): void {
