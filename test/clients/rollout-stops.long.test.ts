@@ -115,12 +115,13 @@ describe('"coterie rollout" in a simulated cluster', () => {
       assert.deepEqual([await rolled.rollout(), rolled.stops], ['', [1, 2, 3]]);
     });
 
-    it('leaves it on a second node where it fails, so that a corrected version needs no outage', async () => {
-      const rolled = await new RolledCluster(THREE).boot();
-      const text = await rolled.rollout('shop tally buggy');
-      assert.deepEqual(rolled.outages, []);
-      assert.match(text, /Going back has stopped at n2: the engine tally/);
-      assert.deepEqual([await rolled.rollout('shop tally'), rolled.outages], ['', []]);
-    });
+    for (const layout of [THREE, { votes: [1, 1], quorum: { two_node: 1 } }])
+      it(`leaves it on the second of ${layout.votes.length} nodes if it fails there, until a corrected version comes`, async () => {
+        const rolled = await new RolledCluster(layout).boot();
+        const text = await rolled.rollout('shop tally buggy');
+        assert.deepEqual([rolled.outages, await rolled.writable()], [[], ['shop', 'tally']]);
+        assert.match(text, /Going back has stopped at n2: the engine tally/);
+        assert.deepEqual([await rolled.rollout('shop tally'), rolled.outages], ['', []]);
+      });
   });
 });

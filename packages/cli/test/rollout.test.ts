@@ -403,6 +403,17 @@ describe('"coterie rollout"', () => {
       assert.deepEqual([two.aside, installed()], [[], 'new+ old old']);
     });
 
+    for (const [title, force, left] of [
+      ['keeps it on a failed node that is one of its two voters', false, 'new+ new+? old'],
+      ['restores such a node with --force', true, 'new+ old old'],
+    ] as const)
+      it(title, async () => {
+        const voters = { tally: [1, 2] };
+        two.shows = (version, age) => (version === 'old' || age < 2000 ? {} : { bugs: ['x'], voters });
+        await cluster.rollout('new+', { force });
+        assert.equal(installed(), left);
+      });
+
     it('keeps it on the first node if the installer of the second refuses', async () => {
       two.onInstall = () => assert.fail('refused');
       assert.match((await cluster.rollout('new+')).text, /retired_engines/);

@@ -110,7 +110,11 @@ export class Step implements Requests {
     }
     this.operator.say(`has failed: ${failure}`);
     const onlyHere = added.filter((name) => !background.engines.includes(name));
-    return { failure, added, obstacle: await this.goBack(trial, onlyHere) };
+    return {
+      failure,
+      added,
+      obstacle: (await this.objectionOf(added)) ?? (await this.goBack(trial, onlyHere)),
+    };
   }
 
   undo(): Promise<string | undefined> {
@@ -140,6 +144,15 @@ export class Step implements Requests {
       machine.restore();
       machine.mark(undefined);
     });
+  }
+
+  /** With any kind of quorum, an engine with two voters stops for as long as one of them is in the ring without it. */
+  private async objectionOf(added: readonly string[]): Promise<string | undefined> {
+    const look = await this.machine.look();
+    if (this.change.force || !isReady(look)) return undefined;
+    const { voters, node } = look.view!;
+    const name = added.find((each) => voters[each]?.length === 2 && voters[each].includes(node));
+    return name && `the engine ${name} has only two voters, and would stop on both`;
   }
 
   private async objection(direction: Direction): Promise<string | undefined> {
