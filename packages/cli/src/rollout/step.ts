@@ -11,6 +11,7 @@ import {
   type Requests,
   type Survey,
 } from './protocol.js';
+import { engineThatNeeds } from './quorum-without.js';
 
 /** Milliseconds for which one process has to be ready. */
 const SOAK = 10_000;
@@ -109,7 +110,11 @@ export class Step implements Requests {
     }
     this.operator.say(`has failed: ${failure}`);
     const onlyHere = added.filter((name) => !background.engines.includes(name));
-    return { failure, added, obstacle: await this.goBack(trial, onlyHere) };
+    return {
+      failure,
+      added,
+      obstacle: (await this.objectionOf(added)) ?? (await this.goBack(trial, onlyHere)),
+    };
   }
 
   undo(): Promise<string | undefined> {
@@ -141,6 +146,15 @@ export class Step implements Requests {
     });
   }
 
+  /** With any kind of quorum, an engine with two voters stops for as long as one of them is in the ring without it. */
+  private async objectionOf(added: readonly string[]): Promise<string | undefined> {
+    const look = await this.machine.look();
+    if (this.change.force || !isReady(look)) return undefined;
+    const { voters, node } = look.view!;
+    const name = added.find((each) => voters[each]?.length === 2 && voters[each].includes(node));
+    return name && `the engine ${name} has only two voters, and would stop on both`;
+  }
+
   private async objection(direction: Direction): Promise<string | undefined> {
     try {
       this.machine.checkSupervision();
@@ -152,10 +166,12 @@ export class Step implements Requests {
     if (answer !== undefined) return answer === '' ? undefined : answer;
     if (direction === 'forward') return 'the connection was lost before the restart';
     // Alone, the node knows the votes of the others, but not whether they are ready.
-    const votes = (await this.machine.look()).view?.votes;
-    const isNeeded =
-      typeof votes === 'object' && votes.total >= votes.needed && votes.total - votes.own < votes.needed;
-    return isNeeded && !this.change.force ? 'the cluster would lose quorum without it' : undefined;
+    const { view } = await this.machine.look();
+    if (this.change.force || typeof view?.votes !== 'object') return undefined;
+    const { own, total, needed } = view.votes;
+    if (total >= needed && total - own < needed) return 'the cluster would lose quorum without it';
+    const others = view.members.filter((node) => node !== view.node).map((node) => ({ ...view, node }));
+    return engineThatNeeds(view, others, true);
   }
 
   /**
