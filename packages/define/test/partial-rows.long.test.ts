@@ -139,6 +139,7 @@ describe('the option fields', () => {
       table(z.object({ a: z.number(), at: z.date().optional() })),
       table(v.object({ a: v.number() })),
       table(type({ a: 'number' })),
+      table(z.object({ c: z.number().optional() }).and(z.object({ a: z.number() }))),
       table({ type: 'object', properties: { a: {} } }),
     ];
     for (const rows of closed) {
@@ -151,6 +152,7 @@ describe('the option fields', () => {
     const open = [
       table(z.looseObject({ a: z.number() })),
       table(v.looseObject({ a: v.number() })),
+      table(z.object({ a: z.number() }).and(z.looseObject({}))),
       table(z.union([z.object({ a: z.number() }), z.object({ b: z.number() })])),
       table(true),
     ];

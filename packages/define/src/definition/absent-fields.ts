@@ -5,9 +5,17 @@ import { wrappedBy, type Part } from './structure.js';
 /** Returns the test for whether a schema admits no row with a field. It is false wherever that is uncertain. */
 export function absentFields(schema: ArgumentSchema): (name: string) => boolean {
   // Describing a schema takes time, and most tables are never asked.
-  let known: Part['fields'] | false;
+  let known: readonly Part['fields'][] | undefined;
   return (name) =>
-    (known ??= allFieldsOf(describeSchema(schema).root) ?? false) !== false && !known.has(name);
+    (known ??= sidesOf(describeSchema(schema).root)).every((fields) => fields?.has(name) === false);
+}
+
+/** Returns the fields of each side of an intersection, or else those of the schema itself. */
+function sidesOf(part: Part): Part['fields'][] {
+  const { all = [], fields, isOpen } = wrappedBy(part).at(-1)!;
+  return all.length > 0 && fields === undefined && isOpen !== true
+    ? all.flatMap(sidesOf)
+    : [allFieldsOf(part)];
 }
 
 /** Like {@link absentFields}, for a nested field such as `cookie.end`. */
