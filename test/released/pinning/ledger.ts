@@ -35,6 +35,7 @@ export function defineLedger({ defineEngine, identity, table }: typeof Define) {
       open({ accounts }): void {
         for (const name of ['a', 'b']) accounts.set(name, { balance: 10, since: new Date(5) });
       },
+      time: ({ now }) => now,
       spoil({ accounts, after }): void {
         accounts.get('a')!.balance = 0;
         accounts.delete('b');
@@ -59,9 +60,9 @@ export async function fillLedger(define: typeof Define, member: Member, stateDir
     );
   await until(hasBackup, () => 'the first backup', PATIENCE);
   await ledger.open();
-  // The margins cover the difference between the engine's time and this clock.
-  const opened = Date.now() + 200;
-  const isLater = (): boolean => Date.now() > opened + 200;
+  // The archive dates a call by its commit, which is later than the call's own `now`.
+  const opened = await ledger.time();
+  const isLater = async (): Promise<boolean> => (await ledger.time()) > opened;
   await until(isLater, () => 'a later moment', PATIENCE);
   await ledger.withOptions({ auth: { id: 'ada' } }).spoil();
   return opened;
