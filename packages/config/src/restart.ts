@@ -6,6 +6,9 @@ import type { Configuration } from './configuration.js';
 /** Keys that keep their value until the daemon restarts (remove_ro_entries in cfg.c). */
 const always: ReadonlySet<string> = new Set([
   'quorum.provider',
+  'store.archive',
+  'store.exclude',
+  'store.keep_hours',
   'totem.cluster_name',
   'totem.ip_dscp',
   'totem.ip_version',

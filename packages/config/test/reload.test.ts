@@ -4,10 +4,15 @@ import { withNetmtu } from '../dist/netmtu.js';
 import { planReload } from '../dist/reload.js';
 import { MemoryDatabase } from '@coterie/observe';
 import type { Configuration } from '../dist/configuration.js';
+import type { SectionSchema } from '../dist/index.js';
 import { load, loaded, nodelist, threeNodes, totem, totemWith } from './files.js';
 
 const quorum = { type: 'object', properties: { provider: { type: 'string' }, votes: { type: 'integer' } } };
-const more = { pluginSchemas: new Map([['quorum', quorum]]) };
+const store = {
+  type: 'object',
+  properties: { archive: { type: 'string' }, exclude: { type: 'string' }, keep_hours: { type: 'number' } },
+};
+const more = { pluginSchemas: new Map<string, SectionSchema>(Object.entries({ quorum, store })) };
 
 function running(configuration: Configuration): MemoryDatabase {
   const database = new MemoryDatabase((error) => assert.fail(String(error)));
@@ -119,6 +124,17 @@ describe('planReload', () => {
     assert.equal(configuration.totem.netmtu, 1400);
     assert.deepEqual(configuration.transportSettings, old.transportSettings);
     assert.equal(configuration.system.stateDir, undefined);
+  });
+
+  it('says that the settings of the archive need a restart, and only if they have changed', () => {
+    const section = 'store {\narchive: /x\nexclude: cache\nkeep_hours: 0\n}\n';
+    const plain = totem + threeNodes;
+    const kept = (before: string, after: string): string[] =>
+      reload(before, after)
+        .problems.filter(({ code }) => code === 'COTERIE_W_CONFIG_RESTART')
+        .map(({ message }) => message.split(' ')[0]!);
+    assert.deepEqual(kept(plain, plain + section), ['store.archive', 'store.exclude', 'store.keep_hours']);
+    assert.deepEqual(kept(plain + section, plain + section), []);
   });
 
   it('refuses to move a node or to become another one', () => {
