@@ -439,12 +439,21 @@ export const MUTATED = {
   'packages/define/src/definition/constant-values.ts': ['schema-defaults', 'row-fit'],
   'packages/define/src/definition/description.ts': ['schema-description.long', 'schema-digest', 'row-fit'],
   'packages/define/src/definition/digest.ts': ['schema-description.long', 'schema-digest'],
-  'packages/define/src/definition/row-fit.ts': ['schema-description.long', 'schema-digest', 'row-fit'],
+  'packages/define/src/definition/row-fit.ts': [
+    'schema-description.long',
+    'schema-digest',
+    'row-fit',
+    'removed-fields',
+  ],
   'packages/define/src/definition/scans.ts#scanOf,baselineOf,isUnproven,onlyWarns': ['unfit-rows'],
   'packages/define/src/handlers/unfit-rows.ts': ['unfit-rows', 'repeated-checks'],
   'packages/define/src/handlers/fitting.ts': ['unfit-rows', 'row-fit'],
   'packages/define/src/handlers/foreign-fields.ts': ['unknown-fields', 'row-fit'],
-  'packages/define/src/definition/absent-fields.ts': ['partial-rows'],
+  'packages/define/src/definition/absent-fields.ts': [
+    'partial-rows',
+    'expiry-declaration',
+    'partial-rows.long',
+  ],
   'packages/define/src/ring/tables/admission.ts': ['admission', 'removed-fields'],
   'packages/define/src/ring/tables/scan-changes.ts': [
     'scans',
