@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { type } from 'arktype';
 import * as v from 'valibot';
@@ -121,6 +122,20 @@ describe('An import with --merge', () => {
         await tables.import(name, '{"key":2,"row":{}}');
         assert.deepEqual((await tables.rows(name))[1], { quota: 5, role: 'user' });
       });
+
+    it('refuses to clear an optional field if the node does not say whether it has a default', async () => {
+      await fill('zod', { quota: 9, role: 'admin' });
+      // Release 0.1.11 describes the fields in this way.
+      const fields = new Map([['quota', { types: ['number'], isOptional: true }]]);
+      const old = mock.method(tables.admin, 'rowType', async () => ({ types: ['object'], fields }));
+      try {
+        await refused('zod', '_key,quota\n1,', /Upgrade the node/, flags);
+        await refused('zod', '{"_key":1,"quota":null}', /Upgrade the node/);
+        assert.deepEqual(await merged('zod', '_key,quota\n1,7', flags), [{ quota: 7, role: 'admin' }]);
+      } finally {
+        old.mock.restore();
+      }
+    });
   });
 
   describe('of a field that may have several types', () => {

@@ -233,7 +233,7 @@ export class Conversion {
       const own = fields?.get(name) ?? items;
       const result = this.converted(field, own, path === '' ? given : `${path}.${given}`, source);
       const isAbsent =
-        isForeign && result === null && mayLack(own, source) && own.types?.includes('null') === false;
+        isForeign && result === null && own.types?.includes('null') === false && mayLack(own, source);
       if (isAbsent || name !== given) delete object[given];
       if (!isAbsent) object[name] = result;
       else if (source.isMerge === true) object[name] = undefined;
@@ -319,7 +319,12 @@ export class Conversion {
 
 /** A merge that removed a field with a default would replace the stored value with that default. */
 function mayLack({ isOptional, hasDefault }: ValueType, { isMerge }: Source): boolean {
-  return isOptional === true && !(isMerge === true && hasDefault === true);
+  if (isOptional !== true || isMerge !== true) return isOptional === true;
+  if (hasDefault === undefined)
+    throw new TypeError(
+      'the line clears a field, and a node of release 0.1.11 does not say whether that field has a default. Upgrade the node first',
+    );
+  return !hasDefault;
 }
 
 /** Throws the error, unless the source collects its faults. */

@@ -29,12 +29,10 @@ export function valueTypeOf(schema: ArgumentSchema): ValueType {
 }
 
 function ownType(part: Part, below: (part: Part) => ValueType): ValueType {
-  const fields = Array.from(part.fields ?? [], ([name, field]): [string, ValueType] => [
-    name,
-    defaultOf(field) === undefined
-      ? { ...below(field), isOptional: !demands(part, name) }
-      : { ...below(field), isOptional: true, hasDefault: true },
-  ]);
+  const fields = Array.from(part.fields ?? [], ([name, field]): [string, ValueType] => {
+    const hasDefault = defaultOf(field) !== undefined;
+    return [name, { ...below(field), isOptional: hasDefault || !demands(part, name), hasDefault }];
+  });
   // A pattern gives some fields another type.
   const items = arrayItemOf(part) ?? (part.patterns ? undefined : part.rest);
   return { types: part.types, fields: part.fields && new Map(fields), items: items && below(items) };
@@ -51,7 +49,7 @@ function union(branches: readonly ValueType[]): ValueType {
     );
     const isOptional = objects.some(({ fields }) => fields?.get(name)?.isOptional ?? true);
     const hasDefault = found.some((type) => type.hasDefault === true);
-    return [name, { ...union(found), isOptional, ...(hasDefault && { hasDefault }) }];
+    return [name, { ...union(found), isOptional, hasDefault }];
   };
   const items = branches
     .filter(({ types }) => types!.includes('array') || types!.includes('object'))

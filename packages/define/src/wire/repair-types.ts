@@ -26,7 +26,7 @@ export interface ValueType {
   readonly types?: readonly string[] | undefined;
   /** Whether an object may lack this field. */
   readonly isOptional?: boolean | undefined;
-  /** Whether the schema gives this field a value if an object lacks it. */
+  /** Whether the schema gives this field a value if an object lacks it. A node of release 0.1.11 does not say. */
   readonly hasDefault?: boolean | undefined;
   readonly fields?: ReadonlyMap<string, ValueType> | undefined;
   /** The type of the items of an array, or of the values of a record. */
