@@ -4,89 +4,26 @@ import readline from 'node:readline/promises';
 import { mock } from 'node:test';
 import { inspect } from 'node:util';
 import { CoterieError, CsError, f64 } from '@coterie/sdk';
-import {
-  defineEngine,
-  identity,
-  table,
-  type EngineClient,
-  type EngineTable,
-  type TableType,
-} from '@coterie/sdk/define';
+import { table, type TableType } from '@coterie/sdk/define';
 import { z } from 'zod';
 import { demandTable } from '../dist/archive/snapshots-at.js';
-import { SimulatedArchive, type ListedRow } from './simulated-archive.js';
+import type { ListedRow } from './simulated-archive.js';
+import {
+  FIRST,
+  codeWith,
+  connect,
+  db,
+  holds,
+  numbers,
+  site,
+  start,
+  type Row,
+  type Writes,
+} from './undo-site.js';
 
 /** The request of `coterie clock --reset`. */
 const RESET_CLOCK = 8;
 
-type Row = Record<string, unknown>;
-type Name = 'rows' | 'people' | 'stats';
-type Writes = readonly (readonly [key: string, row: Row | null])[];
-
-function write(rows: EngineTable<Row, string>, writes: Writes): void {
-  for (const [key, row] of writes) {
-    if (row === null) rows.delete(key);
-    else rows.set(key, row);
-  }
-}
-
-const codeWith = (people: TableType<unknown, unknown>, cron: { tick?: string } = {}) =>
-  defineEngine({
-    name: 'db',
-    cron,
-    tables: {
-      rows: table<Row, string>(),
-      people: people as TableType<Row, string>,
-      stats: table<Row, string>({ storedAs: 'counters' }),
-    },
-    expose: { auth: identity(), calls: ['bad'] },
-    schemas: { bad: [z.enum(['rows', 'people', 'stats']), z.any()] },
-    actions: { mail: async () => undefined },
-    internal: {
-      expire: ({ rows }, key: string) => void rows.delete(key),
-      tick: ({ stats }) => void stats.set('ticks', { n: Number(stats.get('ticks')?.['n'] ?? 0) + 1 }),
-      bill({ stats, after }, period: number): void {
-        stats.set(`period ${period}`, { n: Number(stats.get(`period ${period}`)?.['n'] ?? 0) + 1 });
-        after(10_000, 'bill', period + 1);
-      },
-    },
-    commands: {
-      good: (context, name: Name, writes: Writes) => write(context[name], writes),
-      bad: (context, name: Name, writes: Writes) => write(context[name], writes),
-      worse: (context, name: Name, writes: Writes) => write(context[name], writes),
-      counted({ rows, stats }, writes: Writes) {
-        write(rows, writes);
-        stats.set('calls', { n: Number(stats.get('calls')?.['n'] ?? 0) + 1 });
-      },
-      fill(context, name: Name, from: number, count: number) {
-        for (let n = from; n < from + count; n++)
-          context[name].set(`k${n}`, { email: n, text: 'x'.repeat(500) });
-      },
-      wipe(context, name: Name) {
-        context[name].clear();
-        context[name].set('k7', { email: -7 });
-      },
-      lease: ({ rows, after }, key: string, ms: number, work: 'expire' | 'mail') =>
-        void rows.set(key, { timer: work === 'mail' ? after(ms, 'mail') : after(ms, 'expire', key) }),
-      subscribe: ({ after }) => void after(10_000, 'bill', 1),
-      retire({ people, after }, key: string) {
-        people.delete(key);
-        after(60_000, 'expire', 'a');
-      },
-      release({ rows, cancel }, key: string) {
-        const wasScheduled = cancel(rows.get(key)!['timer'] as number);
-        rows.delete(key);
-        return wasScheduled;
-      },
-    },
-    queries: {
-      all: (context, name: Name) => Object.fromEntries(context[name]),
-      size: (context, name: Name) => context[name].size,
-      get: (context, name: Name, key: string) => context[name].get(key),
-    },
-  });
-
-const FIRST = codeWith(table<Row>().unique('email'));
 const migration = {
   up: ({ name, ...rest }: Row) => ({ ...rest, names: [name] }),
   down: ({ names, ...rest }: Row) => ({ ...rest, name: (names as unknown[])[0] }),
@@ -94,23 +31,10 @@ const migration = {
 };
 const MIGRATED = codeWith(table<Row>({ migrations: [migration] }).unique('email'));
 
-let site: SimulatedArchive;
-let db: EngineClient<typeof FIRST>;
-
-async function start(options?: { nodes: number; seed: number }): Promise<void> {
-  site = await SimulatedArchive.start(FIRST, options);
-  db = site.c.use(FIRST, 1, { timeout: 60_000 });
-}
-
 async function migrate(): Promise<void> {
   await site.deploy(MIGRATED);
   while ((await db.migrate()) !== 'done') await site.c.run(100);
 }
-
-const numbers = (values: Record<string, number | null>): Writes =>
-  Object.entries(values).map(([key, n]) => [key, n === null ? null : { n }]);
-const holds = async (values: Record<string, number>): Promise<void> =>
-  assert.deepEqual(await db.all('rows'), Object.fromEntries(numbers(values)));
 
 describe('coterie undo', function () {
   this.timeout(300_000);
@@ -197,67 +121,6 @@ describe('coterie undo', function () {
     await holds({ a: 1, b: 2, c: 1 });
   });
 
-  it('schedules timers and jobs under their old numbers, cancels new ones, and lists those that have run', async () => {
-    for (const work of ['expire', 'mail'] as const) await db.lease(work, 3_600_000, work);
-    const rows = await db.all('rows');
-    since = await site.mark();
-    for (const key of ['expire', 'mail']) await db.release(key);
-    await db.lease('ran', 0, 'mail');
-    await db.lease('a', 60_000, 'expire');
-    await site.c.run(2000);
-    assert.equal(await site.undo({ since }), true);
-    assert.match(
-      site.output,
-      /Cannot take back 1 timer:\n {2}3 \(mail\) has run[^]*Put back 4 rows and 3 timers/,
-    );
-    await site.c.run(70_000);
-    assert.deepEqual(await db.all('rows'), rows);
-    assert.deepEqual([await db.release('expire'), await db.release('mail')], [true, true]);
-  });
-
-  it('keeps the timers of a call that is only partly undone, and lists them', async () => {
-    await db.lease('a', 60_000, 'expire');
-    await db.good('rows', [['a', { timer: 'other' }]]);
-    await site.undo({ since, command: 'lease', partial: true });
-    assert.match(site.output, /1 \(expire\) stays scheduled/);
-    await site.c.run(70_000);
-    assert.equal(await db.get('rows', 'a'), undefined);
-  });
-
-  it('keeps the timers of a split call whose row the node refuses', async () => {
-    await db.good('people', [['ada', { email: 'a' }]]);
-    await db.retire('ada');
-    await db.good('people', [['bo', { email: 'a' }]]);
-    assert.equal(await site.undo({ since, command: 'retire', partial: true }), false);
-    await site.c.run(70_000);
-    assert.equal(await db.get('rows', 'a'), undefined);
-  });
-
-  it('does not start a second chain of timers if the chain has gone on, and restarts one that it takes back', async () => {
-    await db.subscribe();
-    await site.c.run(15_000);
-    const until = await site.mark();
-    await site.c.run(10_000);
-    await site.undo({ since, until, command: 'bill' });
-    assert.match(site.output, /1 \(bill\) is not scheduled again/);
-    await site.c.run(1000);
-    assert.deepEqual(await db.all('stats'), { 'period 2': { n: 1 } });
-    await site.undo({ since: until, command: 'bill' });
-    await site.c.run(1000);
-    assert.deepEqual(await db.all('stats'), { 'period 2': { n: 1 } });
-    assert.match(site.output, /Put back 1 row and 2 timers/);
-  });
-
-  it('does not run a cron job again', async () => {
-    await site.deploy(codeWith(table<Row>().unique('email'), { tick: '* * * * *' }));
-    await site.c.run(70_000);
-    await site.deploy(FIRST);
-    assert.ok(await db.get('stats', 'ticks'));
-    await site.undo({ since, command: 'tick' });
-    await site.c.run(1000);
-    assert.deepEqual(await db.all('stats'), {});
-  });
-
   it('does not claim to be complete if an unnamed call of the period may be one of the chosen calls', async () => {
     await db.bad('rows', numbers({ a: 2 }));
     const until = await site.mark();
@@ -280,60 +143,6 @@ describe('coterie undo', function () {
     await assert.rejects(site.undo({ since, user: 'eve' }), /no such call/);
     assert.match(site.output, /cannot tell whether 1 call named "\?"/);
     await holds({ a: 1, b: 2, c: 1 });
-  });
-
-  describe('of a call that has cancelled a running job', () => {
-    let starts: number;
-    let finish: () => void;
-    beforeEach(async () => {
-      starts = 0;
-      site.c.actions.fake(FIRST, {
-        mail: () => (starts++, new Promise<void>((resolve) => (finish = resolve))),
-      });
-      await db.lease('job', 0, 'mail');
-      assert.ok(await site.c.runUntil(() => starts === 1));
-    });
-
-    for (const by of ['an undo', 'a command'])
-      for (const hasEnded of [false, true])
-        it(`does not start the job again after ${by}, if it ${hasEnded ? 'has ended' : 'is still running'}`, async () => {
-          const from = await site.mark();
-          await (by === 'a command' ? db.release('job') : site.undo({ since }));
-          if (hasEnded) finish();
-          await site.c.run(1000);
-          await site.undo(by === 'a command' ? { since: from } : { id: site.lastId });
-          assert.ok(await db.get('rows', 'job'));
-          await site.c.run(1000);
-          finish();
-          await site.c.run(45_000);
-          assert.equal(starts, 1);
-          assert.match(site.output, /1 \(mail\) is not scheduled again, because it was already running/);
-        });
-
-    for (const isUnnamed of [false, true])
-      it(`schedules a job again that had yet to begin, if the call has ${isUnnamed ? 'no' : 'a'} name`, async () => {
-        await db.lease('next', 30_000, 'mail');
-        const from = await site.mark();
-        site.isUnnamed = () => isUnnamed;
-        await Promise.all([db.release('job'), db.release('next')]);
-        finish();
-        await site.undo({ since: from });
-        assert.match(site.output, /Cannot take back 1 timer:[^]*Put back 2 rows and 1 timer/);
-        await site.c.run(35_000);
-        assert.equal(starts, 2);
-      });
-
-    it('does not start a job again that an unnamed batch has completed, and lists it', async () => {
-      const from = await site.mark();
-      site.isUnnamed = () => true;
-      finish();
-      await site.c.run(1000);
-      await site.undo({ since: from });
-      await site.c.run(45_000);
-      assert.equal(starts, 1);
-      await site.undo({ since });
-      assert.match(site.output, /1 \(mail\) has run/);
-    });
   });
 
   it('takes back a change of the order in a Set, a Map or an object, also field by field', async () => {
@@ -394,7 +203,8 @@ describe('coterie undo', function () {
       c.disk(1).restore(backup);
       c.start(1);
       await c.settled();
-      await (db = c.use(FIRST, 1)).bad('rows', numbers({ [key]: 2 }));
+      connect();
+      await db.bad('rows', numbers({ [key]: 2 }));
       return (await site.changes({ command: 'bad' }))[0]!.id;
     };
     const [abandoned, present] = [await idAfterRestore('a'), await idAfterRestore('b')];
@@ -534,21 +344,6 @@ describe('coterie undo', function () {
 
   it('refuses an empty name of a user', () =>
     assert.rejects(site.undo({ since, user: '' }), /--user and --command need a name/));
-
-  it('follows timers through a shift of the time', async () => {
-    await db.lease('old', 60_000, 'expire');
-    since = await site.mark();
-    await db.release('old');
-    await db.lease('a', 30_000, 'expire');
-    site.c.stepClock(1, 86_400_000);
-    await site.c.run(5000);
-    assert.match(site.c.node(1).log.join('\n'), /has shifted its time/);
-    assert.equal(await site.undo({ since }), true);
-    await site.c.run(10_000);
-    assert.notEqual(await db.get('rows', 'old'), undefined);
-    await site.c.run(70_000);
-    await holds({ a: 1, b: 1, c: 1 });
-  });
 
   for (const isReset of [false, true])
     it(`refuses a period without an end if the time of the engine ${isReset ? 'was' : 'is'} ahead`, async () => {
@@ -789,54 +584,5 @@ describe('coterie undo', function () {
       [await users('eve\u001b[2J'), await users('eve')],
       [['eve\u001b[2J', 'eve\u001b[2J'], []],
     );
-  });
-});
-
-describe('The times of calls', function () {
-  this.timeout(300_000);
-  afterEach(() => site.stop());
-
-  /** Asserts that the moment before each call separates it from the earlier calls. */
-  const selectsExactly = async (): Promise<void> => {
-    for (const node of site.c.ids) {
-      await using client = site.c.use(FIRST, node);
-      await client.good('rows', numbers({ a: site.c.now }));
-      await site.c.run(3);
-      const since = new Date(site.c.wall).toISOString();
-      await client.bad('rows', numbers({ b: site.c.now }));
-      await site.c.run(10);
-      assert.deepEqual(
-        (await site.changes({ since })).map(({ command }) => command),
-        ['bad'],
-      );
-    }
-  };
-
-  it('are never before the calls were sent, although the nodes have heard of their clocks late', async () => {
-    await start({ nodes: 3, seed: 1 });
-    const { c } = site;
-    await db.good('rows', numbers({ a: 1 }));
-    await db.close();
-    for (const node of c.ids) c.crash(node);
-    c.network.latency = 10;
-    c.start();
-    await c.settled();
-    c.network.latency = 0.2;
-    await c.run(100);
-    await selectsExactly();
-  });
-
-  it('follow clocks that have gained a little, but not one clock that is far ahead', async () => {
-    await start({ nodes: 3, seed: 1 });
-    const { c } = site;
-    for (const node of c.ids) c.setClock(node, -60);
-    await db.good('rows', numbers({ a: 1 }));
-    for (const node of c.ids) c.setClock(node, 0);
-    await c.run(8000);
-    await selectsExactly();
-    c.setClock(1, 190);
-    await c.run(5000);
-    await db.bad('rows', numbers({ c: 1 }));
-    assert.deepEqual(await site.changes({ since: new Date(c.wall + 5).toISOString() }), []);
   });
 });

@@ -7,7 +7,7 @@ import { detached } from '../storage/page.js';
 import { timerOf } from '../storage/timer-queue.js';
 import { EXPIRING, REWRITING } from '../wire/call-notes.js';
 import type { UndoneTimer } from '../wire/repair.js';
-import { callOf, type Call, type Change } from './changes.js';
+import { callOf, ownTimerIn, type Call, type Change } from './changes.js';
 import { GivenDefaults, namesDefaults } from './given-defaults.js';
 
 /** One change of a row or a timer. The value of a row is its stored text, and that of a timer is JSON. */
@@ -48,8 +48,8 @@ export async function historiesOf(
 ): Promise<Histories> {
   const chosen = new Map<string, Call>();
   const edits = new Map<string, Edit[]>();
-  /** A cron job starts its own timers. One that returned would run although its schedule may be gone. */
-  const cronTimers = new Set<number>();
+  /** No call has scheduled these timers. The run of a cron job that returned would start although its schedule may be gone. */
+  const ownTimers = new Set<number | undefined>();
   const defaults = new GivenDefaults();
   const begunJobs = new Set<string>();
   let shiftMs = 0;
@@ -67,7 +67,9 @@ export async function historiesOf(
       shiftMs += change.shiftMs ?? 0;
       // The changes of one commit share their bookkeeping.
       if (bookkeeping !== change.bookkeeping)
-        for (const line of (bookkeeping = change.bookkeeping)) if (namesDefaults(line)) defaults.add(line);
+        for (const line of (bookkeeping = change.bookkeeping))
+          if (namesDefaults(line)) defaults.add(line);
+          else ownTimers.add(ownTimerIn(line));
       if (change.writes.length + change.cleared.length === 0) continue;
       const isOne =
         chosen.has(change.id) || (change.command !== REWRITING && isChosen(change)) || isCaused(change);
@@ -89,10 +91,10 @@ export async function historiesOf(
       for (const { id, table, was, is } of change.writes)
         if (table !== undefined && !except.includes(table)) add(id, was, is);
       for (const [id, { was, is }] of timerChanges(change, shiftMs))
-        if (change.command === '$engine' && was === undefined) cronTimers.add(id);
+        if (change.command === '$engine' && was === undefined) ownTimers.add(id);
         // A retry, a lease or a shift only moves a timer.
         else if ((was === undefined) === (is === undefined)) continue;
-        else if (!cronTimers.delete(id)) {
+        else if (!ownTimers.has(id)) {
           add(Prefix.timer + id, was, is);
           const key = Prefix.timer + id;
           if (is === undefined && edits.has(key) && hasBegun(id, bookkeeping)) begunJobs.add(key);
