@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { until } from '@coterie/test-support';
 import { bullmq, CONCURRENCY, coterie, type JobQueue, type Product } from './jobs/queues.js';
-import { median, print } from './report.js';
+import { median, printTable } from './report.js';
 
 const BATCH = 100;
 /** The jobs for the memory wait this long, and the memory is measured shortly before they end. */
@@ -64,9 +64,12 @@ for (let round = 0; round < Number(values.rounds); round++)
       rate.push(await rateOf(queue, Number(values.jobs)));
     });
 
-const shown = (all: readonly number[]): string =>
-  `${Math.round(median(all)!)} (${all.map(Math.round).join(', ')})`;
-for (const [name, { memory, rate }] of results)
-  print(
-    `${name}: ${shown(rate)} empty jobs per second; ${shown(memory)} MiB for ${CONCURRENCY} jobs that await`,
-  );
+printTable(
+  'Background jobs',
+  '',
+  [...results.keys()],
+  new Map([
+    ['empty jobs a second', (name: string) => median(results.get(name)!.rate)],
+    [`MiB for ${CONCURRENCY} jobs that await`, (name: string) => median(results.get(name)!.memory)],
+  ]),
+);

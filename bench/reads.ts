@@ -11,6 +11,7 @@ import { startCoterie } from './reads/coterie.js';
 import { startPostgres } from './reads/postgres.js';
 import { startRedis } from './reads/redis.js';
 import type { Session, Store } from './reads/store.js';
+import { printTable } from './report.js';
 import { nameOf } from './transactions/banks.js';
 
 const CALLERS = 64;
@@ -82,8 +83,8 @@ type Row = (reader: Session, store: Store, column: string) => Promise<number> | 
 const hasOwnWrites = (column: string): boolean => !column.startsWith('independent') && column !== 'socket';
 
 /** The row that comes before any load. Loading many accounts warms a member up too, so it is then left out. */
-const FIRST_TITLE = 'a transfer, 1 caller, µs';
-const firstRow: Row = (_, store, column) =>
+const FIRST_TITLE = 'a lone transfer, µs';
+const loneTransfer: Row = (_, store, column) =>
   hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined;
 
 const ROWS: Readonly<Record<string, Row>> = {
@@ -95,20 +96,21 @@ const ROWS: Readonly<Record<string, Row>> = {
       () => latency(() => reader.read(anyName())),
     );
   },
-  'a range of 50 rows, µs': (reader) => reader.range && latency(() => reader.range!(anyName())),
-  'the sum of all rows, µs': (reader) => reader.sum && latency(() => reader.sum!()),
-  'the sum of all rows with fields, µs': ({ sum, sumOfField = sum }) => sumOfField && latency(sumOfField),
-  'transfers a second, 1 caller': (_, store, column) =>
-    hasOwnWrites(column) ? store.writers(1).then(rate) : undefined,
+  'a range of 50 rows, µs': (reader) => latency(() => reader.range(anyName())),
+  'the sum of all rows, µs': (reader) => latency(() => reader.sum()),
+  'the sum of all rows with fields, µs': ({ sum, sumOfField = sum }) => latency(sumOfField),
   'transfers a second, 1 caller beside repeated sums': (reader, store, column) =>
-    reader.sum === undefined || column.endsWith('inline')
+    column.endsWith('inline')
       ? undefined
       : beside(
-          () => reader.sum!(),
+          () => reader.sum(),
           () => store.writers(1).then(rate),
         ),
-  [`transfers a second, ${CALLERS} callers`]: (_, store, column) =>
+  [`transfers a second, ${CALLERS} callers on one node`]: (_, store, column) =>
     hasOwnWrites(column) ? store.writers(CALLERS).then(rate) : undefined,
+  [`transfers a second, ${CALLERS} callers on all nodes`]: (_, store, column) =>
+    hasOwnWrites(column) ? store.writers(CALLERS, { onAllNodes: true }).then(rate) : undefined,
+  'one transfer after that load, µs': loneTransfer,
 };
 
 await using coterie = await startCoterie(values.folder, accounts);
@@ -143,14 +145,16 @@ function medians(figures: readonly number[][], first: number): Record<string, nu
 const table: Record<string, Record<string, number>> = {};
 if (accounts <= FRESH_ACCOUNTS && FIRST_TITLE.includes(values.only)) {
   const firstWarm = Math.ceil(WARM_MS / roundMs);
-  const figures = await measure(firstRow, firstWarm + rounds);
+  const figures = await measure(loneTransfer, firstWarm + rounds);
   table[`${FIRST_TITLE}, fresh`] = medians(figures, 0);
   table[`${FIRST_TITLE}, warm`] = medians(figures, firstWarm);
 }
 for (const [title, row] of Object.entries(ROWS).filter(([each]) => each.includes(values.only)))
   table[title] = medians(await measure(row, WARM_UP_ROUNDS + rounds), WARM_UP_ROUNDS);
-console.table(
-  table,
+printTable(
+  'Reads and transfers',
+  '',
   columns.map(({ name }) => name),
+  new Map(Object.entries(table).map(([title, row]) => [title, (name: string) => row[name]])),
 );
 console.log(`load average ${loadavg()[0]!.toFixed(1)}`);

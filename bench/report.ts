@@ -1,3 +1,4 @@
+import { appendFileSync } from 'node:fs';
 import type { Kind, Network } from './ring.js';
 
 /** A comparison over one kind of network. */
@@ -42,6 +43,21 @@ export function percentiles(samples: readonly number[]): Percentiles {
 /** The figure of each column, by the names of the rows. */
 export type Rows<Column> = ReadonlyMap<string, (column: Column) => number | undefined>;
 
+/** Appends a table to the file `$BENCH_FIGURES`, from which `manual.ts` collects the figures of the manual. */
+export function saveTable<Column extends string>(
+  title: string,
+  columns: readonly Column[],
+  rows: Rows<Column>,
+): void {
+  const file = process.env['BENCH_FIGURES'];
+  if (file === undefined) return;
+  const figures = [...rows].map(([name, of]) => [
+    name,
+    Object.fromEntries(columns.map((column) => [column, of(column)])),
+  ]);
+  appendFileSync(file, `${JSON.stringify([title, Object.fromEntries(figures)])}\n`);
+}
+
 /** Prints a table in Markdown, with the ratios to the first column. */
 export function printTable<Column extends string>(
   title: string,
@@ -49,6 +65,7 @@ export function printTable<Column extends string>(
   columns: readonly Column[],
   rows: Rows<Column>,
 ): void {
+  saveTable(title, columns, rows);
   print(`\n${title} (ratio to ${columns[0]})`);
   print(row([head, ...columns]));
   print(row(['---', ...columns.map(() => '---')]));

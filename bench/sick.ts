@@ -12,6 +12,7 @@ import { cutOff, deaf, lossy, paused, type Fault } from './conditions/faults.js'
 import { daemonsOver, PRODUCTS } from './conditions/products.js';
 import { Site } from './conditions/site.js';
 import { versionOf } from './locks/etcd.js';
+import { saveTable } from './report.js';
 
 const WRITE_INTERVAL_MS = 50;
 const PROMPT_MS = 500;
@@ -29,6 +30,12 @@ const { values: options } = parseArgs({
 });
 const names = options.only.split(',');
 
+/** The percentage of the writes that were answered promptly, and the longest time without an answer in milliseconds. */
+interface Outcome {
+  readonly prompt: number;
+  readonly stall: number;
+}
+
 function parseFault(text: string): readonly [title: string, fault: Fault] {
   const [kind, a, b] = text.split('-');
   if (kind === 'dead') return ['is unplugged for good', cutOff(Infinity, Infinity)];
@@ -40,7 +47,7 @@ function parseFault(text: string): readonly [title: string, fault: Fault] {
 }
 
 /** Writes to the nodes in turn, without waiting for the answers, so that a stall counts for its whole length. */
-async function measure(site: Site, nodes: readonly number[], end: number): Promise<string> {
+async function measure(site: Site, nodes: readonly number[], end: number): Promise<Outcome> {
   let [writes, prompt, stall, answeredAt] = [0, 0, 0, performance.now()];
   const answered = (milliseconds: number): void => {
     if (milliseconds <= PROMPT_MS) prompt++;
@@ -50,17 +57,17 @@ async function measure(site: Site, nodes: readonly number[], end: number): Promi
   for (; performance.now() < end; await sleep(WRITE_INTERVAL_MS))
     site.write(nodes[writes++ % nodes.length]).then(answered, () => undefined);
   await sleep(PROMPT_MS);
-  return `${Math.floor((100 * prompt) / writes)} %, ${(Math.max(stall, end - answeredAt) / 1000).toFixed(1)} s`;
+  return { prompt: Math.floor((100 * prompt) / writes), stall: Math.max(stall, end - answeredAt) };
 }
 
-async function run(site: Site, fault: Fault): Promise<string> {
+async function run(site: Site, fault: Fault): Promise<Outcome> {
   const { nodes } = site.network;
   await measure(site, nodes, performance.now() + WARM_UP_MS);
   const sick = options.leader ? site.leader : site.children.indexOf(site.bystander) + 1;
   const end = performance.now() + 1000 * Number(options.seconds);
   const healthy = nodes.filter((node) => node !== sick);
-  const [cell] = await Promise.all([measure(site, healthy, end), fault(site, sick, end)]);
-  return cell;
+  const [outcome] = await Promise.all([measure(site, healthy, end), fault(site, sick, end)]);
+  return outcome;
 }
 
 console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}, ${versionOf('etcd')}`);
@@ -71,7 +78,10 @@ for (const [title, fault] of options.faults.split(',').map(parseFault)) {
   const sites = names.map((name) => new Site(products[name]!, Number(options.nodes), 0, options.folder));
   try {
     for (const site of sites) await site.start();
-    console.log(`| ${title} | ${(await Promise.all(sites.map((site) => run(site, fault)))).join(' | ')} |`);
+    const outcomes = await Promise.all(sites.map((site) => run(site, fault)));
+    const cells = outcomes.map(({ prompt, stall }) => `${prompt} %, ${(stall / 1000).toFixed(1)} s`);
+    console.log(`| ${title} | ${cells.join(' | ')} |`);
+    saveTable(title, names, new Map([['stall', (name: string) => outcomes[names.indexOf(name)]!.stall]]));
   } finally {
     await Promise.all(sites.map((site) => site.close()));
   }

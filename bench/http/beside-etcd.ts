@@ -10,7 +10,7 @@ import { watch, type HttpWriter } from './connections.js';
 import { copyMember, httpProducts } from './products.js';
 import { versionOf } from '../locks/etcd.js';
 import { NODES } from '../locks/service.js';
-import { median, percentiles, type Percentiles } from '../report.js';
+import { median, percentiles, saveTable, type Percentiles } from '../report.js';
 
 const KEYS = 10_000;
 const VALUE = Buffer.alloc(256, 'v');
@@ -152,6 +152,14 @@ export async function besideEtcd(values: Options): Promise<void> {
   console.log(
     `${values.writers} writers, median of ${values.rounds} rounds, load average ${loadavg()[0]!.toFixed(1)}`,
   );
+  for (const figure of ['rate', 'cost'] as const) {
+    const of = (rounds: readonly Round[] = []): number | undefined =>
+      median(rounds.map((round) => round[figure]));
+    const rows = [...results].map(
+      ([load, products]) => [load, (name: string) => of(products.get(name))] as const,
+    );
+    saveTable(figure, [...clusters.keys()], new Map(rows));
+  }
   for (const [load, products] of results)
     for (const [name, rounds] of products) {
       const of = (figure: keyof Round, digits = 0): string =>

@@ -34,8 +34,10 @@ export async function startCoterie(parent: string, accounts: number): Promise<St
       socket: sessionOf(sockets[1]!),
     },
     // The first writer shares its client with the readers, as the requests of a server do.
-    writers: async (count) =>
-      Array.from({ length: count }, (_, at) => sessionOf([own, sockets[1]!, sockets[2]!][at % 3]!)),
+    writers: async (count, options) => {
+      const clients = options?.onAllNodes ? [own, sockets[1]!, sockets[2]!] : [own];
+      return Array.from({ length: count }, (_, at) => sessionOf(clients[at % clients.length]!));
+    },
     async [Symbol.asyncDispose]() {
       await member.close();
       await others[Symbol.asyncDispose]();

@@ -14,6 +14,7 @@ import { commandsPage } from './commands.mjs';
 import { fillIn } from './fill-in.mjs';
 import { readCommands } from './help.mjs';
 import { limitLabels } from './limits.mjs';
+import { performancePage, readmePage } from './performance.mjs';
 import { sections } from './settings.mjs';
 import { simulationParts } from './simulation-parts.mjs';
 import { plantedBugsPage } from '../../test/dist-test/simulation/planted/page.js';
@@ -25,7 +26,10 @@ const commands = await readCommands();
 
 /** The text of each page with generated parts, by its path. */
 export function pages() {
+  const figures = readJson('bench/figures.json');
   return {
+    'README.md': readmePage(text('README.md'), figures, table),
+    'docs/reference/performance.md': performancePage(text('docs/reference/performance.md'), figures, table),
     'docs/reference/errors.md': fillIn(text('docs/reference/errors.md'), 'codes', explainedCodes()),
     'docs/reference/configuration.md': fillIn(
       text('docs/reference/configuration.md'),

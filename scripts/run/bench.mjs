@@ -16,6 +16,7 @@ const PLAIN = [
     'http',
     'jobs',
     'locks',
+    'manual',
     'methods',
     'large',
     'operations',
