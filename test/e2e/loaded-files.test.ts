@@ -65,7 +65,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
 
   it("are few for import 'coterie', without the built-in modules for the network", () => {
     run('root', '-e', "import('coterie')");
-    check('root', { files: 53, kilobytes: 1560, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
+    check('root', { files: 52, kilobytes: 1540, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
   });
 
   it('are few for the SDK, without defineEngine', () => {
@@ -84,7 +84,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
 
   it('are bundles for all commands', () => {
     run('help', 'bin/coterie.js', '--help');
-    check('help', { files: 295, kilobytes: 3210, without: /\/node_modules\/@oclif\/core\/lib\// });
+    check('help', { files: 295, kilobytes: 3170, without: /\/node_modules\/@oclif\/core\/lib\// });
   });
 
   it('are few for a daemon, and for coterie status', async () => {

@@ -3,7 +3,7 @@
  */
 export { attempt } from './diagnostics/attempt.js';
 export { decoderFor } from './system/decode-text.js';
-export { isObject } from './system/is-object.js';
+export { isChoice, isObject } from './system/is-object.js';
 export { jsonFault, parseJson } from './system/parse-json.js';
 export { Fifo } from './portable/fifo.js';
 export { oneLine } from './portable/escape.js';

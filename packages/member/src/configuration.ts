@@ -1,7 +1,8 @@
 import { dirname } from 'node:path';
 import { hkdfSync } from 'node:crypto';
-import { isChoice, type PluginChoices } from '@coterie/core/project';
+import type { PluginChoices } from '@coterie/core/project';
 import { attempt } from '@coterie/sdk';
+import { isChoice } from '@coterie/sdk/internal';
 import { MAX_SIZE } from './discovery/roster.js';
 import { refuseUnknownOptions } from './known-options.js';
 import { localEnginesOf, type LocalEngine } from './local-engines.js';

@@ -4,7 +4,7 @@ import { addedProject, findProject, readPackageJson } from '../plugins/installed
 import { packageFiles } from './package-files.js';
 
 export { isTooOld, OLDEST_RELEASE } from '../oldest-release.js';
-export { choicesOf, isChoice, type PluginChoices } from '../plugins/choices.js';
+export { choicesOf, type PluginChoices } from '../plugins/choices.js';
 export { exportOf } from '../plugins/exported.js';
 export {
   addedProject,

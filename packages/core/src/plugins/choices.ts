@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isObject } from '@coterie/contract/internal';
+import { isChoice } from '@coterie/contract/internal';
 import { addedProject, readPackageJson } from './installed.js';
 import { objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
@@ -34,8 +34,4 @@ export function choicesOf(
     }
   }
   return { choices, problems };
-}
-
-export function isChoice(value: unknown): value is Readonly<Record<string, string>> {
-  return isObject(value) && Object.values(value).every((name) => typeof name === 'string');
 }

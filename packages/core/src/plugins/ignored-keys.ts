@@ -1,9 +1,8 @@
 /* Finds the keys of a package.json that were meant for Coterie, and have no effect. */
 import { join, resolve } from 'node:path';
 import { didYouMean } from '@coterie/config';
-import { isObject, shown } from '@coterie/contract/internal';
+import { isChoice, isObject, shown } from '@coterie/contract/internal';
 import { manifestSchema } from '@coterie/contract/manifest';
-import { isChoice } from './choices.js';
 import { duplicateKeys } from './duplicate-keys.js';
 import { type PackageJson, readPackageJson } from './installed.js';
 import { objectOrEmpty } from './json.js';
