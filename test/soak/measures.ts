@@ -12,6 +12,7 @@ export const MEASURES = {
   children: { unit: '', ceiling: 7 },
   state: { unit: 'MiB', rise: MIB, share: 0.1 },
   history: { unit: 'MiB', ceiling: 9 * MIB },
+  archive: { unit: 'MiB', ceiling: 256 * MIB },
   run: { unit: 'MiB', rise: 8192 },
   shm: { unit: 'MiB', rise: 8192 },
 } as const satisfies Record<string, Limit & { unit: string }>;

@@ -35,7 +35,8 @@ export function shmUsage(pids: readonly number[], seen: Set<string>): Usage {
 
 export function diskUsage(stateDir: string, runDir: string): Usage {
   const history = bytesIn(join(stateDir, 'history'));
-  return { state: bytesIn(stateDir) - history, history, run: bytesIn(runDir) };
+  const archive = bytesIn(join(stateDir, 'archive'));
+  return { state: bytesIn(stateDir) - history - archive, history, archive, run: bytesIn(runDir) };
 }
 
 /** An entry counts as one block at least, so that empty files and sockets show when they pile up. */
